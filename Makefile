@@ -91,6 +91,7 @@ lint: $(VENV)/.for-test
 	$(BIN)/ruff check .
 	$(BIN)/ruff check --ignore-noqa generated runtime/planc_libraries/generated
 	$(BIN)/ruff format --check .
+	$(BIN)/python tests/support/import_rules.py
 	$(BIN)/lint-imports --no-cache
 	$(BIN)/python tests/support/wording/check.py
 	$(BIN)/planc compile plans --check

@@ -99,7 +99,8 @@ def _is_named(module: Path, config: pytest.Config) -> bool:
 def _selects_tags(config: pytest.Config) -> bool:
     """Return whether -m asks for marks, unlike `-m "not slow"`, which only leaves some out."""
     try:
-        from _pytest.mark.expression import Expression
+        # This module is private, so a version of pytest may lack it.
+        from _pytest.mark.expression import Expression  # noqa: PLC0415
 
         text = config.getoption("markexpr")
         return bool(text) and not Expression.compile(text).evaluate(lambda *_, **__: False)

@@ -1,7 +1,5 @@
 """Settings for every test session."""
 
-from __future__ import annotations
-
 import os
 import signal
 import sys
@@ -17,6 +15,7 @@ from planc_host.startup_tuning import postpone_collections, resume_collections
 from support import host_overload, portable_tests, selection, shared_modules, timeouts
 from support.launch import plugin as launch_plugin
 from support.unforked import simulating_in_this_process
+lazy from planc_runtime.report.html import compile_templates
 
 # The duration of an example depends more on the host's other work than on the code.
 settings.register_profile("planc", deadline=None, suppress_health_check=[HealthCheck.too_slow])
@@ -115,8 +114,6 @@ def pytest_collection_finish() -> None:
     If a module is rewritten within a second and keeps its length, Python would use the stale
     bytecode. The programs that a test starts do write bytecode.
     """
-    from planc_runtime.report.html import compile_templates
-
     compile_templates()
     shared_modules.share_with_nodes()
     resume_collections()

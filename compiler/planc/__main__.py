@@ -1,7 +1,5 @@
 """Entry point for `python -m planc`."""
 
-from __future__ import annotations
-
 import sys
 
 from planc.cli.main import main

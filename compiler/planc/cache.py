@@ -8,17 +8,18 @@ Every command imports this module, so it imports almost nothing itself. An entry
 text lines that need no library to read. Its value is JSON that most commands never decode.
 """
 
-from __future__ import annotations
-
 import os
+lazy import json
+lazy from collections.abc import Iterable
+lazy from typing import Any
 
 from planc_host.bundled_libraries import locate
 from planc_host.cache_files import ProjectCache, content_hash
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-    from typing import Any
+lazy import planc
+lazy import planc_formats
+lazy import planc_grammar
+lazy import planc_host
+lazy import planc_vocabulary
 
 _SOURCE_SUFFIXES = (".py", ".toml", ".json", ".lark", ".jinja")
 """Suffixes of the compiler files that affect its output."""
@@ -37,12 +38,6 @@ def this_compiler() -> str:
 
 def compiler_hash() -> str:
     """Hash the paths, sizes and modification times of the packages that compile a plan."""
-    import planc
-    import planc_formats
-    import planc_grammar
-    import planc_host
-    import planc_vocabulary
-
     packages = (planc, planc_formats, planc_grammar, planc_host, planc_vocabulary)
     roots = (root for package in packages for root in package.__path__)
     return content_hash(b"".join(line for root in roots for line in _files(root)))
@@ -120,8 +115,6 @@ class CacheEntry:
 
     def value(self) -> Any:
         """Decode the cached value."""
-        import json
-
         return json.loads(self._text)
 
 
@@ -158,8 +151,6 @@ class Cache:
 
     def put(self, plan: str, files: Iterable[str], value: Any, *, state: str) -> None:
         """Store `value`, which was derived from `files`. Write errors are ignored."""
-        import json
-
         head = "\n".join(map(self._line, files))
         text = f"{head}\n\n{state}\n{json.dumps(value, separators=(',', ':'))}"
         self._entries.write(_entry_name(plan), (self.compiler, plan), text)

@@ -1,10 +1,8 @@
 """Exception type for command-line usage errors, which carries a message and a suggested fix."""
 
-from __future__ import annotations
+lazy from collections.abc import Iterable
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Iterable
+lazy from planc.diagnostics.spelling import did_you_mean
 
 
 class UsageError(Exception):
@@ -18,8 +16,6 @@ class UsageError(Exception):
 
 def suggestion(word: str, known: Iterable[str], otherwise: str = "") -> str:
     """Return "did you mean `x`?", or `otherwise` if no known word is close."""
-    from planc.diagnostics.spelling import did_you_mean
-
     return did_you_mean(word, known) or otherwise
 
 

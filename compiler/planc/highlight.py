@@ -5,8 +5,6 @@ TextMate grammar. It guesses whether a word is a keyword from its role, its posi
 the punctuation that follows it.
 """
 
-from __future__ import annotations
-
 from typing import Any, ClassVar
 
 from pygments.lexer import RegexLexer, bygroups, default, include, words

@@ -1,7 +1,5 @@
 """Escaping of user text for XML and Markdown."""
 
-from __future__ import annotations
-
 import re
 
 _NOT_XML = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")

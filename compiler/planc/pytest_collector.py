@@ -11,8 +11,6 @@ and reports, and sees the same test functions as in `pytest generated/`.
 The modules of a session with `--planc-request` were just compiled, and are not compared.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import os
 import sys
@@ -24,17 +22,21 @@ from fnmatch import fnmatch
 from hashlib import sha256
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
 from planc_host.atomic_files import write_atomically
+from planc_host.lazy_imports import loaded_names
 from planc_vocabulary.failure_rates import rate_in
 from planc_vocabulary.module_header import generated_from, read_module, without_skip
-
-if TYPE_CHECKING:
-    from planc.pipeline import PlanResult, Result
-    from planc.pytest_discovery import Projects
+lazy from planc.config import ConfigError
+lazy from planc.diagnostics.render import render
+lazy from planc.pipeline import PlanResult, Result
+lazy from planc.pipeline.generated_module_writer import remove_bytecode
+lazy from planc.pipeline.project_diagnostics import code_of
+lazy from planc.pytest_discovery import Projects, is_orphan, omitted_plan_folders, root_with_plan
+lazy from planc.source import load
 
 SUFFIX = ".plan"
 MODULES = os.path.join(".planc", "modules")
@@ -50,6 +52,11 @@ _MODULES: pytest.StashKey[dict[Path, ModuleOfPlan]] = pytest.StashKey()
 """The modules that have been collected, by the path of their plan."""
 
 
+def __dir__() -> list[str]:
+    """Keep pytest from loading the lazy imports while it searches this plug-in for fixtures."""
+    return loaded_names(globals())
+
+
 def pytest_configure(config: pytest.Config) -> None:
     """The controller of pytest-xdist sets up no fixture, but reports the coverage of all."""
     if config.getoption("planc_coverage", False):
@@ -62,8 +69,6 @@ def pytest_collection(session: pytest.Session) -> None:
     config = session.config
     if config.args_source is not config.ArgsSource.TESTPATHS or config.getoption("pyargs"):
         return
-    from planc.pytest_discovery import omitted_plan_folders
-
     testpaths = [Path(os.path.abspath(config.rootpath / each)) for each in config.args]
     for folder in omitted_plan_folders(config.rootpath, testpaths):
         path = [each for each in (folder, *folder.parents) if config.rootpath in each.parents]
@@ -74,8 +79,6 @@ def pytest_collection(session: pytest.Session) -> None:
 
 def _projects(config: pytest.Config) -> Projects:
     if (projects := config.stash.get(_PROJECTS, None)) is None:
-        from planc.pytest_discovery import Projects
-
         projects = config.stash[_PROJECTS] = Projects()
     return projects
 
@@ -118,8 +121,6 @@ def pytest_pycollect_makemodule(
     source = generated_from(module_path)
     if source is None:
         return None
-    from planc.pytest_discovery import is_orphan, root_with_plan
-
     root = root_with_plan(module_path, source)
     if root is None and not is_orphan(module_path, source):
         return None
@@ -135,8 +136,6 @@ class _Compiled(pytest.Module):
         raise NotImplementedError
 
     def _compile_plan(self, plan: Path, root: Path) -> Result:
-        from planc.config import ConfigError
-
         try:
             return _projects(self.config).compilation(root).results([plan])
         except ConfigError as error:
@@ -200,8 +199,6 @@ class ModuleOfPlan(_Compiled):
 
     def _orphan(self, why: str) -> pytest.Item:
         """Return a test that fails. An error of the collection would stop all other tests."""
-        from planc.pipeline.project_diagnostics import code_of
-
         message = (
             f"error[{code_of('orphaned-module')}]: `{self.nodeid}` is orphaned: "
             f"`{self.source}` {why}\nhelp: `planc compile` removes it"
@@ -374,8 +371,6 @@ def _stale_modules(result: Result) -> list[PlanResult]:
 
 
 def _write_modules(result: Result, folder: Path) -> Path:
-    from planc.pipeline.generated_module_writer import remove_bytecode
-
     for each in result.modules:
         path = folder / each.output
         if read_module(path) != each.text:
@@ -387,9 +382,6 @@ def _write_modules(result: Result, folder: Path) -> Path:
 
 def diagnostics_text(result: Result) -> str:
     """Render the diagnostics as `planc check` does."""
-    from planc.diagnostics.render import render
-    from planc.source import load
-
     root = Path(result.root)
     found = result.diagnostics
     paths = {each.span.path for each in found}

@@ -1,7 +1,5 @@
 """The files that a pytest session takes for plans and for their modules, and their projects."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

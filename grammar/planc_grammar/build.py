@@ -6,8 +6,6 @@ Lark resolves shift/reduce conflicts silently, but the grammar must have none ap
     python -m planc_grammar.build
 """
 
-from __future__ import annotations
-
 import argparse
 import logging
 import re

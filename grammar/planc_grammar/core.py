@@ -6,8 +6,6 @@ program. It adds the words of the first pages of the manual, and completes pairs
 `false`. Words that mostly `planc init` writes, such as `flow` and `auth`, belong to extensions.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_vocabulary.measures import MEASURES

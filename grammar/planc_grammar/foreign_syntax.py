@@ -1,7 +1,5 @@
 """Loader for foreign_syntax.toml, which maps the syntax of other languages to plan syntax."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ plan.lark omits. The rows of `planc_vocabulary.measures` define the alternatives
 their examples in the reference, and the terminal PERCENTILE.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

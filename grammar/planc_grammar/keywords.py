@@ -3,8 +3,6 @@
 `python -m planc_grammar.editors` generates the file from the grammar.
 """
 
-from __future__ import annotations
-
 import json
 from functools import cache
 from pathlib import Path

@@ -14,8 +14,6 @@ which only `planc explain` and hovers show.
     python -m planc_grammar.reference FOLDER
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Facts about terminals that the parser, the formatter and the highlighters share."""
 
-from __future__ import annotations
-
 
 def kinds(names: str) -> frozenset[str]:
     """Return the set of terminals in a space-separated list."""

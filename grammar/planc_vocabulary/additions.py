@@ -3,8 +3,6 @@
 `planc show` lists the rows that apply, and the runtime counts each request under its kind.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from enum import StrEnum

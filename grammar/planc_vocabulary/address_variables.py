@@ -1,7 +1,5 @@
 """The environment variables that give a test command the addresses of the nodes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple

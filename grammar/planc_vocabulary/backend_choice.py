@@ -5,8 +5,6 @@ rules here only leave out backends that are certain to refuse it. Any other refu
 trying.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The days as the function `today` names and counts them."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 WEEKDAYS = ("Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday")

@@ -1,7 +1,5 @@
 """The cluster of a node. Nodes of different clusters may have the same name, such as `n1`."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

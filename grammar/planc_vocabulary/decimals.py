@@ -5,18 +5,14 @@ to 15 digits, and floats already compare and hash as those decimals do. Any othe
 `LongNumber`. So only reading a number and calculating with one need this module.
 """
 
-from __future__ import annotations
-
 import math
 import operator
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from decimal import Context, Decimal, Inexact
 from functools import reduce
-from typing import TYPE_CHECKING, Any, ClassVar, Self
-
-if TYPE_CHECKING:
-    from fractions import Fraction
+from typing import Any, ClassVar, Self
+lazy from fractions import Fraction
 
 Operator = Callable[[Any, Any], Any]
 
@@ -103,8 +99,6 @@ def _is_rounded(number: float) -> bool:
 
 def fraction_of(number: float | Decimal) -> Fraction:
     """Return the exact value of a finite number."""
-    from fractions import Fraction
-
     if isinstance(number, LongNumber):
         return number.exact
     return Fraction(Decimal(float.__repr__(number)) if isinstance(number, float) else number)
@@ -159,8 +153,6 @@ def _exactly(operate: Operator, on_decimals: Operator | None = None) -> Operator
         if on_decimals and type(left) in (int, float) and type(right) in (int, float):
             with suppress(Inexact):
                 return parse_decimal(str(on_decimals(Decimal(str(left)), Decimal(str(right)))))
-        from fractions import Fraction
-
         exact = Fraction(operate(fraction_of(left), fraction_of(right)))
         return nearest if exact == nearest == 0 else number_from(exact)
 

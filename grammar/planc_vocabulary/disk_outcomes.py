@@ -1,7 +1,5 @@
 """The partial outcomes that a disk fault can name after `with`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from enum import StrEnum

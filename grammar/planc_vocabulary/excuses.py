@@ -5,8 +5,6 @@ of one therefore stores an `Excused`, which every report prints. `planc explain`
 rows. The check of the recovery has its own rows in `recovery_exemptions`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_vocabulary.phrases import plural

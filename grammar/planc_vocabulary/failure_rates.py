@@ -4,8 +4,6 @@ A finding records its rate in a tag, such as `failed-9-of-10`, so that every way
 it often enough.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterable

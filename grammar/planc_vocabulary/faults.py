@@ -6,8 +6,6 @@ alike uses the sets below the table, so that a new row needs no other edit to jo
 are implemented in `planc_runtime.faults` and in the backends.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The properties of histories for which planc reads the data back after the load."""
 
-from __future__ import annotations
-
 NEED_FINAL_READS = frozenset(
     {
         "set-total",

@@ -1,7 +1,5 @@
 """The errors after which a flow goes on, because the plan examines them."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 AcceptedErrors = Literal["none", "absence", "rejection", "response", "response or timeout"]

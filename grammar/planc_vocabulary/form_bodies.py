@@ -1,7 +1,5 @@
 """The media types of form bodies, on which the compiler and the runtime must agree."""
 
-from __future__ import annotations
-
 BOUNDARY = "planc-6f1d0c4be97a43c2a58e7b3d915fe208"
 """The boundary of multipart bodies. It is constant, so that a seed always sends the same bytes."""
 

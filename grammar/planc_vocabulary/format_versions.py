@@ -6,8 +6,6 @@ version up to its own. It rejects a newer file with an error that names the file
 misreading it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from shlex import quote
 from typing import Any

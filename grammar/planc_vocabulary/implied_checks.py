@@ -4,8 +4,6 @@ A row applies if a scenario has all that it `needs`. The runtime asks with what 
 `planc show` with what the plan says. Each kind of result that no line causes belongs to a row.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Flag, auto
 

@@ -1,7 +1,5 @@
 """The words with which a plan names an I/O step of a node, so that the step can trigger a fault."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 AT_STEP = "at_step"

@@ -5,8 +5,6 @@ instead of a run that consumes unbounded time and memory. The compiler checks ev
 can compute, the runtime checks the others, and the manual shows this table.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

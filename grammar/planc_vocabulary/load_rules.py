@@ -4,8 +4,6 @@ No rule adds a request. No condition here reads a measure, or asks that a fact b
 added expectation never switches a rule off. A rule stays only while its removal loses a bug.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The searches of `no log line`, as the regular expressions that runs apply and `diff` compares."""
 
-from __future__ import annotations
-
 import re
 
 _PLAIN_SEARCHES = {"contains": "{}", "starts with": "^{}", "ends with": r"{}\Z"}

@@ -5,8 +5,6 @@ measures. A new measure needs a row here and a function in `planc_runtime.checke
 registered under the row's name.
 """
 
-from __future__ import annotations
-
 from dataclasses import KW_ONLY, dataclass
 from typing import Literal
 

@@ -4,8 +4,6 @@ No method changes its value. The runtime calls only these, so a plan cannot reac
 attribute of a Python object.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from planc_vocabulary.type_names import TypeName

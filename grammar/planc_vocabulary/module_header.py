@@ -3,8 +3,6 @@
 Every command imports this module, so it imports almost nothing itself.
 """
 
-from __future__ import annotations
-
 import os
 
 TOOL_DIRECTIVES = "# flake8: noqa\n# fmt: off\n# isort: skip_file\n# mypy: ignore-errors\n"

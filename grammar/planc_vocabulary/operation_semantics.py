@@ -4,8 +4,6 @@ Generated modules, histories and `planc explain` use this notation. It gives the
 the operation, followed by the role of each parameter in the client's order.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Table of the operation verbs that checkers understand, with their synonyms and arguments."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Explanations of the terms in a run's output that the tutorial does not teach."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """The kinds of harm that `explore together` reports, by the names that `xfail` accepts."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 DEFAULT_SECONDS = 45.0

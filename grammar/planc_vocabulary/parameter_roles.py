@@ -2,8 +2,6 @@
 imply each role.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

@@ -1,8 +1,8 @@
 """Lookup of a port by its name or its number, such as `http` or `8080`, and of its URL scheme."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
+
+lazy from planc_vocabulary.products import PRODUCTS
 
 ADDRESS_FIELDS = ("host", "port", "ports", "endpoint", "url")
 """The fields that nodes, clusters and mocks share."""
@@ -27,8 +27,6 @@ def url_scheme(name: str, number: int, *, uses_tls: bool) -> str:
     """
     scheme = "http"
     if name not in ("http", "https"):
-        from planc_vocabulary.products import PRODUCTS
-
         named = (each.scheme for each in PRODUCTS if name in each.words)
         numbered = (each.scheme for each in PRODUCTS if number == each.port)
         scheme = next(named, next(numbered, scheme))

@@ -5,8 +5,6 @@ port, drivers and logins. For example, the row `POSTGRES` makes `--with pg` star
 `planc/postgres`, and gives the image `postgis` the port 5432.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ through the entry point group `planc.clients`. Operations of a plug-in protocol 
 forms.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_vocabulary.grpc_statuses import STATUSES

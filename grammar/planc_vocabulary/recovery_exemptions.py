@@ -4,8 +4,6 @@ The runtime prints each exemption that applies, `planc diff` reports an edit tha
 and `planc show` and `planc explain` list them. None knows one that is not a row here.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 

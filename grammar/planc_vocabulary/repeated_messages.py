@@ -1,7 +1,5 @@
 """List type for repeated messages, on which a plan can select one field of every element."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

@@ -3,8 +3,6 @@
 Messages are for people and may be reworded. A component that reacts to a result reads its kind.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

@@ -1,7 +1,5 @@
 """The paths of a mock's routes, such as `/orders/:id` and `/files/*`, and what they match."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from urllib.parse import quote, unquote

@@ -1,7 +1,5 @@
 """The budget of a simulated run, and its encoding in the environment of the run's process."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, fields

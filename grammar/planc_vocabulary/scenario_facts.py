@@ -4,8 +4,6 @@ A module states them in a comment at each statement, as in `# facts: check, faul
 for the whole scenario would conflict whenever two branches each add a statement.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """The runs of a scenario. One run cannot both measure a load and bend it to provoke races."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from planc_vocabulary.faults import CRASHES, FAULTS, FREEZING

@@ -1,7 +1,5 @@
 """Parser of the `HOST` and `HOST:PORT` texts in `addresses` and `--allow-host`."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from typing import NamedTuple

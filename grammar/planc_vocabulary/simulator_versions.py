@@ -3,8 +3,6 @@
 A seed repeats a run only under the version that made the run, and planc has only the current one.
 """
 
-from __future__ import annotations
-
 FIRST = 1
 CURRENT = 14
 """Raise it once in each release in which some seed gets another history."""

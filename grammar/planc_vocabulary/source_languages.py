@@ -1,7 +1,5 @@
 """The programming languages whose code coverage planc measures, and their source files."""
 
-from __future__ import annotations
-
 import posixpath
 from enum import StrEnum
 

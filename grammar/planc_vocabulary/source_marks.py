@@ -11,8 +11,6 @@ with each line that is added to its plan, and so would make unrelated edits conf
 The search continues at the top of the plan when it reaches the end.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from functools import lru_cache

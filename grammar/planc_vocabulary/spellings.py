@@ -4,8 +4,6 @@ planc accepts both, and writes and suggests only the preferred one. The lint rul
 rewrites plans by this table, and docs/reference/README.md#other-spellings shows it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import Enum
 

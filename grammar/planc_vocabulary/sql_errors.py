@@ -4,8 +4,6 @@ The runtime classifies errors by these tables. The compiler uses them to warn ab
 `unknown on` that can never match.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

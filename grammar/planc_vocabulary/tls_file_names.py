@@ -3,8 +3,6 @@
 Each scenario has its own certificate authority, which issues them.
 """
 
-from __future__ import annotations
-
 FILES = {
     "ca": "ca.pem",
     "cert": "cert.pem",

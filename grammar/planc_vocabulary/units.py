@@ -5,8 +5,6 @@ percentage is a fraction. Sizes are decimal or binary: `1MB` is 1,000,000 bytes 
 1,048,576.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

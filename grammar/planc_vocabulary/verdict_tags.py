@@ -1,7 +1,5 @@
 """Table of the tags that change a verdict. Any other tag only selects or schedules scenarios."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Listing of the files in a Docker build context, according to its `.dockerignore`."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

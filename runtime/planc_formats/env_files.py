@@ -4,8 +4,6 @@ Compose has a dialect of its own, which `compose.env_file` reads: it also has `N
 and operators such as `${NAME:?message}`, which python-dotenv rejects or reads differently.
 """
 
-from __future__ import annotations
-
 import io
 import re
 from collections.abc import Iterable, Mapping

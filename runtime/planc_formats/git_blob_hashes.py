@@ -1,7 +1,5 @@
 """Git blob hashes, which identify a version of a file's content."""
 
-from __future__ import annotations
-
 from hashlib import sha1
 
 

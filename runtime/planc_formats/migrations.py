@@ -8,14 +8,10 @@ The texts here are those of the old files, and must not follow changes to today'
 Baselines need no conversion: every field that they have gained is optional.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any
-
-if TYPE_CHECKING:
-    import sqlite3
+from typing import Any
+lazy import sqlite3
 
 Document = dict[str, Any]
 Migrations = Mapping[int, Callable[[Document], None]]

@@ -4,23 +4,19 @@ A reader sees either the old or the new content of a file, never a partial one. 
 directory, the file is listed as planc's before it appears.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os
 import stat
 import sys
+lazy from collections.abc import Iterator
+lazy from pathlib import Path
+lazy from typing import IO
 
+lazy from planc_host.file_extents import copy_data
 lazy from planc_host.written_files.listing import announce
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from pathlib import Path
-    from typing import IO
-
-    AnyPath = str | os.PathLike[str]
+type AnyPath = str | os.PathLike[str]
 
 _DEEP = 256
 """The length of a path below a tree from which `discard` shortens it."""
@@ -70,6 +66,11 @@ def write_atomically(
         file.write(text)
 
 
+def write_bytes_atomically(path: AnyPath, data: bytes) -> None:
+    with _draft_of(path, None) as draft, open(draft, "wb") as file:
+        file.write(data)
+
+
 def write_source(path: AnyPath, text: str) -> None:
     """Write a file that the user edits too, such as a plan. A link to it stays a link."""
     write_atomically(os.path.realpath(path), text, errors="strict")
@@ -81,10 +82,6 @@ def editing_copy(path: AnyPath) -> Iterator[Path]:
 
     A file of a node may be a hard link to one of the developer's, which must stay as it is.
     """
-    from pathlib import Path
-
-    from planc_host.file_extents import copy_data
-
     status = os.stat(path)
     with _draft_of(path, stat.S_IMODE(status.st_mode)) as copy:
         copy_data(path, copy)

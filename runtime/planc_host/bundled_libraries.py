@@ -4,9 +4,9 @@ In diagnostics, caches and generated modules, their files have the path `@planc/
 same on every host. Every command imports this module, so it imports almost nothing itself.
 """
 
-from __future__ import annotations
-
 import os
+
+lazy import planc_libraries
 
 PREFIX = "planc/"
 """The start of a bundled library's name after `use`."""
@@ -32,8 +32,6 @@ STALE_REPLICAS = frozenset(
 
 def directory() -> str:
     """Return the directory in which the libraries are installed."""
-    import planc_libraries
-
     return planc_libraries.__path__[0]
 
 

@@ -6,13 +6,14 @@ an optimization: an entry that is missing, damaged or cannot be written is never
 Every command imports this module, so it imports almost nothing itself.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 
 # hashlib provides the same function but loads OpenSSL, which would dominate the startup time.
 from _blake2 import blake2b
+
+lazy from planc_host.atomic_files import write_atomically
+lazy from planc_host.git_exclusion import make_state_folder
 
 PROJECT_CACHE = os.path.join(".planc", "cache")
 
@@ -27,8 +28,6 @@ class ProjectCache:
         return read_cached(os.path.join(self._root, PROJECT_CACHE, name), key)
 
     def write(self, name: str, key: object, text: str) -> None:
-        from planc_host.git_exclusion import make_state_folder
-
         make_state_folder(self._root)
         write_cached(os.path.join(self._root, PROJECT_CACHE, name), key, text)
 
@@ -66,8 +65,6 @@ def write_cached(
     path: str | os.PathLike[str], key: object, text: str, *, mode: int | None = None
 ) -> None:
     """Store a text. The key consists of strings, numbers, lists and tuples."""
-    from planc_host.atomic_files import write_atomically
-
     try:
         write_atomically(path, f"{_checksum(key, text)}\n{text}", mode=mode)
     except OSError:

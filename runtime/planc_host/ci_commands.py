@@ -6,16 +6,11 @@ GitLab `section_start:TIME:`. Wrapping can put any word at the start of a line, 
 the last step before the stream. It inserts a space into each marker.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import sys
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-    from typing import Any, TextIO
+lazy from collections.abc import Iterable
+lazy from typing import Any, TextIO
 
 # .NET's comparison of strings skips control and formatting characters, and some logs drop colours.
 _UNSEEN = (

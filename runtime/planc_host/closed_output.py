@@ -5,17 +5,12 @@ of whatever planc is doing. The guard discards the rest of the output instead, a
 that runs scenarios, which then stops in order.
 """
 
-from __future__ import annotations
-
 import os
 import sys
+lazy from collections.abc import Callable
+lazy from typing import Any, TextIO
 
 from planc_host.ci_commands import DisarmedStream
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Callable
-    from typing import Any, TextIO
 
 LISTENERS: list[Callable[[], None]] = []
 """The functions that are called when the output closes, from the thread that wrote to it."""

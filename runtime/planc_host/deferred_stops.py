@@ -1,7 +1,5 @@
 """Deferral of stop signals, so that they cannot cut off the last steps of finished work."""
 
-from __future__ import annotations
-
 import signal
 import threading
 from collections.abc import Iterator

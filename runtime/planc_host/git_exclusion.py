@@ -3,21 +3,16 @@
 Each ignores itself too, and none replaces a `.gitignore` of the user's.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import sys
 from contextlib import suppress
 from importlib.machinery import SourceFileLoader
 from io import FileIO
+lazy from collections.abc import Iterable
+lazy from typing import Any
 
 from planc_host.atomic_files import write_atomically
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-    from typing import Any
 
 _FILE = ".gitignore"
 _HEADER = "# Written by planc, to keep its files out of git.\n"

@@ -1,7 +1,5 @@
 """Invocation of git without hooks, prompts, fetches or settings from the caller's environment."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Sequence

@@ -5,8 +5,6 @@ starts only while the host has idle time. A run that depends on timing asks to b
 shares the host only with runs that leave it mostly idle.
 """
 
-from __future__ import annotations
-
 import math
 import threading
 from collections import deque

@@ -1,7 +1,5 @@
 """Readings of the CPU time and memory that are still free on this host."""
 
-from __future__ import annotations
-
 import math
 import time
 from contextlib import suppress

@@ -4,8 +4,6 @@ A bare `pip install` often belongs to another environment. The commands also nev
 from an index, unless it came from one.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -4,8 +4,6 @@ Each project has a file such as `~/.local/state/planc/secrets/shop-1f0c5a7e93b2d
 maps variables to values. A variable of the real environment takes precedence.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

@@ -4,8 +4,6 @@ It needs no program in the image, and it sees a closed connection for as long as
 in TIME_WAIT.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ipaddress
 import os

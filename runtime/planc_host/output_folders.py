@@ -5,12 +5,11 @@ report directory is not skipped as a whole, because a project may keep its own t
 that name.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from contextlib import suppress
 from pathlib import Path
+lazy import hashlib
 
 COVERAGE = "coverage"
 """The folder of a scenario's code coverage."""
@@ -47,8 +46,6 @@ def file_name(name: str, *, ignores_case: bool = False) -> str:
     if is_distinct and len(name) <= MAX_NAME_LENGTH and (simple := _PORTABLE_NAME.fullmatch(name)):
         function, case, variant = simple.groups()
         return f"{function}-{case}{variant}" if case else f"{function}{variant}"
-    import hashlib  # Every command imports this module.
-
     sanitized = re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-.") or "scenario"
     digest = hashlib.sha256(name.encode("utf-8", "surrogatepass")).hexdigest()[:8]
     return f"{sanitized[:MAX_NAME_LENGTH]}-{digest}"

@@ -3,8 +3,6 @@
 The CLI and pytest share them.
 """
 
-from __future__ import annotations
-
 import argparse
 from typing import Any
 

@@ -4,8 +4,6 @@ Code that needs to know the system asks this module. The calls that differ betwe
 `system_calls`, and those that only Linux has are in `planc_runtime.linux`.
 """
 
-from __future__ import annotations
-
 import sys
 
 LINUX, MACOS, WINDOWS = "Linux", "macOS", "Windows"

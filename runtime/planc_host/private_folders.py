@@ -4,8 +4,6 @@ They are outside the project, because CI uploads and caches parts of that even i
 Each has a lock file beside it, which the system unlocks however its holder ends.
 """
 
-from __future__ import annotations
-
 import errno
 import hashlib
 import itertools

@@ -3,8 +3,6 @@
 `planc check --on` and the runtime both use these functions, so they agree on what is missing.
 """
 
-from __future__ import annotations
-
 import glob
 import os
 import re
@@ -16,9 +14,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
+lazy from importlib import metadata
 
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_host.system_calls.paths import bytes_or_empty
+lazy from planc_host.installation import install_command, module_advice
+lazy from planc_host.project_environment import search_path, separate, site_packages
+lazy from planc_vocabulary.products import PRODUCTS
 
 _OTHER_DRIVERS = {"aiokafka": "kafka", "fakeredis": "redis"}
 """The extras for the modules of the bundled libraries that are not the driver of a product."""
@@ -35,8 +37,6 @@ def on_path(name: str, path: str | None = None) -> Path | None:
 
 def for_project(name: str, root: Path) -> Path | None:
     """Return the program that a command in the project's root would run."""
-    from planc_host.project_environment import search_path
-
     return on_path(name, search_path(root))
 
 
@@ -53,11 +53,6 @@ def script_of_wheel(name: str, wheel: str, root: Path) -> Path | None:
 
 def _wheel_files(name: str, wheel: str, root: Path | None) -> Iterator[tuple[Path, str]]:
     """Search planc's environment, and then that of the project at `root`."""
-    # This import costs more than the rest of a backend, and few services need it.
-    from importlib import metadata
-
-    from planc_host.project_environment import separate, site_packages
-
     project = root and separate(root)
     path = [*sys.path, *map(str, site_packages(project) if project else ())]
     for distribution in metadata.distributions(name=wheel, path=path):
@@ -99,9 +94,6 @@ def python_command() -> str:
 
 def driver_extras() -> dict[str, str]:
     """Return the extra of planc for each driver of the bundled libraries: `sql` for `psycopg`."""
-    # The table is slow to import, and every run imports this module.
-    from planc_vocabulary.products import PRODUCTS
-
     return {each.driver: each.extra for each in PRODUCTS if each.driver} | _OTHER_DRIVERS
 
 
@@ -118,20 +110,14 @@ def install_extra(extra: str) -> str:
 
 def install_wheels(*requirements: str, into: Path | None = None) -> str:
     """Return the command that adds packages to planc's environment, or to the one `into`."""
-    from planc_host.installation import install_command
-
     return install_command(requirements, into)
 
 
 def import_advice(module: str, root: Path) -> str:
     """Return the remedy for a module that only the project's environment has, or ""."""
-    from planc_host.project_environment import separate
-
     top, project = module.partition(".")[0], separate(root)
     if project is None or top in sys.stdlib_module_names or not in_environment(top, project):
         return ""
-    from planc_host.installation import module_advice
-
     extra = driver_extras().get(top)
     return module_advice(top, project, f"planc[{extra}]" if extra else "")
 
@@ -157,16 +143,12 @@ def find_module(name: str, folders: Sequence[Path] = ()) -> ModuleSpec | None:
 
 def command_environment(service_folder: str, root: Path) -> Path | None:
     """Return the environment for the modules of a service with a command, unless it is planc's."""
-    from planc_host.project_environment import separate
-
     # A bundled library needs its modules for its clients, which run in planc's environment.
     return None if service_folder == BUNDLED_FOLDER else separate(root)
 
 
 def in_environment(name: str, environment: Path | None) -> bool:
     """Return whether a virtual environment has a module, perhaps for another version of Python."""
-    from planc_host.project_environment import site_packages
-
     top = glob.escape(name.partition(".")[0])
     folders = site_packages(environment) if environment else []
     for file in [each for site in folders for each in site.glob("*.pth")]:

@@ -4,8 +4,6 @@ Nothing hides the real project from them. They use the copy because their workin
 arguments and their variables name it instead; see `ProjectCopy.relocated`.
 """
 
-from __future__ import annotations
-
 import errno
 import json
 import os

@@ -5,8 +5,6 @@ planc is often installed as a tool, in an environment of its own. Nothing is cac
 or a setup command may create the project's environment.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

@@ -5,8 +5,6 @@ run that finds the directory locked writes to a private subdirectory, and its re
 when it ends. `planc run` and plain pytest both follow this protocol.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ A value under the name of a credential is a secret, whatever it looks like. Only
 ambiguous, as in `AUTH_SERVICE` or `session_state`, does the value decide.
 """
 
-from __future__ import annotations
-
 import math
 import os
 import re

@@ -3,8 +3,6 @@
 It also holds their tenancies, and the `TMPDIR` of each run.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 from collections.abc import Iterator

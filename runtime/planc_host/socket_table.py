@@ -1,7 +1,5 @@
 """Parser of Linux's tables of TCP sockets, such as /proc/net/tcp."""
 
-from __future__ import annotations
-
 import ipaddress
 import sys
 from typing import NamedTuple

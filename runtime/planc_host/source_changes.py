@@ -1,7 +1,5 @@
 """Comparison of two snapshots of the sources, which leaves out the logs and outputs of runs."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterator, Set
 from fnmatch import fnmatchcase

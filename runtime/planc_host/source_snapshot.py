@@ -5,8 +5,6 @@ relative to the project, and files are identified by their content, so clones ar
 whatever their location and depth. Where git cannot list the files, the folders are searched.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import posixpath
@@ -19,6 +17,7 @@ from pathlib import Path
 
 from planc_formats.git_blob_hashes import blob_hash
 from planc_host import output_folders
+lazy from planc_host.git_process import run_git
 
 ABSENT = "absent"
 _ID_LENGTH = 12
@@ -137,8 +136,6 @@ class _Listing:
 
 
 def _git(folder: Path, *arguments: str) -> list[str] | None:
-    from planc_host.git_process import run_git
-
     try:
         done = run_git(folder, arguments)
     except OSError:

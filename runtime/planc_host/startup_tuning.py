@@ -4,8 +4,6 @@ A command or a test session imports several hundred modules before it does any w
 points apply these settings, so a program that imports planc as a library is not affected.
 """
 
-from __future__ import annotations
-
 import atexit
 import gc
 

@@ -4,8 +4,6 @@ Clusters that run at once must not share one: a server that starts may delete th
 of another, which it takes for its own leftovers.
 """
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress

@@ -5,9 +5,8 @@ A code page such as Windows-1252 has no such sign. It is refused, because a wron
 values silently.
 """
 
-from __future__ import annotations
-
 import io
+lazy import json
 
 SAVE_AS_UTF8 = "save the file as UTF-8"
 
@@ -22,8 +21,6 @@ class NotText(ValueError):
 
 def text_reader(file: io.BufferedReader, errors: str = "strict") -> io.TextIOWrapper:
     """Return the text of a file as a stream, with LF line endings and without a byte order mark."""
-    import json  # Every command imports this module, and most find what they need in a cache.
-
     return io.TextIOWrapper(file, json.detect_encoding(file.peek(4)), errors)
 
 

@@ -4,11 +4,9 @@ A node's log, a response or a value may contain commands for a terminal or a CI 
 window title, `::error ::` at the start of a line, or `##[group]` anywhere in a line.
 """
 
-from __future__ import annotations
-
 import re
 
-from planc_host.ci_commands import disarm
+lazy from planc_host.ci_commands import disarm
 
 _SEQUENCES = re.compile(
     r"(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]"  # colours, cursor movement, screen control

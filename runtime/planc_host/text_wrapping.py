@@ -1,7 +1,5 @@
 """Wrapping of a line at the width of a terminal."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 

@@ -7,16 +7,10 @@ pytest imports this module for every generated module, so it loads neither the e
 third-party library.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, overload
 
 from planc_runtime.plan.declarations.compose_reference import compose as compose
-from planc_runtime.plan.declarations.container_builders import container as container
-from planc_runtime.plan.declarations.container_builders import image_build as image_build
-from planc_runtime.plan.declarations.container_builders import mount as mount
-from planc_runtime.plan.declarations.container_builders import ulimit as ulimit
 from planc_runtime.plan.declarations.declaration_builders import binary as binary
 from planc_runtime.plan.declarations.declaration_builders import client as client
 from planc_runtime.plan.declarations.declaration_builders import cluster as cluster
@@ -82,14 +76,11 @@ from planc_runtime.plan.declarations.requests import redis as redis
 from planc_runtime.plan.declarations.requests import request as request
 from planc_runtime.plan.declarations.requests import tcp_open as tcp_open
 from planc_runtime.plan.declarations.requests import transaction as transaction
-from planc_runtime.plan.declarations.target_builders import pods as pods
-from planc_runtime.plan.declarations.target_builders import release as release
 from planc_runtime.plan.expressions.call_conditions import answers as answers
 from planc_runtime.plan.expressions.call_conditions import fails as fails
 from planc_runtime.plan.expressions.call_conditions import polls as polls
 from planc_runtime.plan.expressions.call_conditions import succeeds as succeeds
 from planc_runtime.plan.expressions.call_conditions import times_out as times_out
-from planc_runtime.plan.expressions.command_arguments import each_argument as each_argument
 from planc_runtime.plan.expressions.compound_expr import between as between
 from planc_runtime.plan.expressions.compound_expr import both as both
 from planc_runtime.plan.expressions.compound_expr import chain as chain
@@ -112,12 +103,9 @@ from planc_runtime.plan.expressions.comprehensions import item as item
 from planc_runtime.plan.expressions.comprehensions import loop as loop
 from planc_runtime.plan.expressions.comprehensions import of_items as of_items
 from planc_runtime.plan.expressions.comprehensions import unpacked as unpacked
-from planc_runtime.plan.expressions.environment_variables import env as env
 from planc_runtime.plan.expressions.expr import Expr as Expr
 from planc_runtime.plan.expressions.expr import let as let
 from planc_runtime.plan.expressions.expr import var as var
-from planc_runtime.plan.expressions.form_encoding import form_body as form_body
-from planc_runtime.plan.expressions.form_encoding import multipart_body as multipart_body
 from planc_runtime.plan.expressions.node_targets import all_of as all_of
 from planc_runtime.plan.expressions.node_targets import any_of as any_of
 from planc_runtime.plan.expressions.node_targets import changed as changed
@@ -139,10 +127,6 @@ from planc_runtime.plan.expressions.node_targets import running as running
 from planc_runtime.plan.expressions.node_targets import spares as spares
 from planc_runtime.plan.expressions.node_targets import zone as zone
 from planc_runtime.plan.expressions.project_root import project as project
-from planc_runtime.plan.expressions.quantity_and_sql_helpers import exact_number as exact_number
-from planc_runtime.plan.expressions.quantity_and_sql_helpers import param as param
-from planc_runtime.plan.expressions.quantity_and_sql_helpers import quantity as quantity
-from planc_runtime.plan.expressions.quantity_and_sql_helpers import sql as sql
 from planc_runtime.plan.expressions.url_encoding import url_encode as url_encode
 from planc_runtime.plan.expressions.written_cells import cell as cell
 from planc_runtime.plan.functions.builtin_functions import aimed_writes as aimed_writes
@@ -206,17 +190,6 @@ from planc_runtime.plan.functions.builtin_functions import write_held as write_h
 from planc_runtime.plan.functions.builtin_functions import writes_answered as writes_answered
 from planc_runtime.plan.functions.builtin_functions import writes_held as writes_held
 from planc_runtime.plan.functions.builtin_functions import writes_sent as writes_sent
-from planc_runtime.plan.functions.python_builtins import abs_ as abs_
-from planc_runtime.plan.functions.python_builtins import bool_ as bool_
-from planc_runtime.plan.functions.python_builtins import dict_ as dict_
-from planc_runtime.plan.functions.python_builtins import enumerate_ as enumerate_
-from planc_runtime.plan.functions.python_builtins import list_ as list_
-from planc_runtime.plan.functions.python_builtins import method as method
-from planc_runtime.plan.functions.python_builtins import range_ as range_
-from planc_runtime.plan.functions.python_builtins import reversed_ as reversed_
-from planc_runtime.plan.functions.python_builtins import round_ as round_
-from planc_runtime.plan.functions.python_builtins import slice_ as slice_
-from planc_runtime.plan.functions.python_builtins import zip_ as zip_
 from planc_runtime.plan.modules.library_loader import library as library
 from planc_runtime.plan.scenario import Runner, ScenarioDeclaration
 from planc_runtime.plan.scenario import Scenario as Scenario
@@ -335,12 +308,6 @@ from planc_runtime.plan.statements.fault_builders import slow_disk as slow_disk
 from planc_runtime.plan.statements.fault_builders import start as start
 from planc_runtime.plan.statements.fault_builders import stop_nodes as _stop_nodes
 from planc_runtime.plan.statements.fault_builders import throttle_cpu as throttle_cpu
-from planc_runtime.plan.statements.overlaps import allowed_harm as allowed_harm
-from planc_runtime.plan.statements.overlaps import declared_job as declared_job
-from planc_runtime.plan.statements.overlaps import explored as explored
-from planc_runtime.plan.statements.overlaps import explored_expect as explored_expect
-from planc_runtime.plan.statements.overlaps import known_harm as known_harm
-from planc_runtime.plan.statements.overlaps import no_advisory as no_advisory
 from planc_runtime.plan.statements.upgrades import roll_back as roll_back
 from planc_runtime.plan.statements.upgrades import rollout as rollout
 from planc_runtime.plan.statements.upgrades import upgrade as upgrade
@@ -354,11 +321,43 @@ from planc_runtime.plan.statements.variables import do_set as do_set
 from planc_runtime.plan.statements.variables import invoke as invoke
 from planc_runtime.plan.statements.variables import once as once
 from planc_runtime.plan.statements.variables import variable as variable
+lazy from planc_runtime.engine.run import run_alone
+lazy from planc_runtime.plan.declarations.container_builders import container as container
+lazy from planc_runtime.plan.declarations.container_builders import image_build as image_build
+lazy from planc_runtime.plan.declarations.container_builders import mount as mount
+lazy from planc_runtime.plan.declarations.container_builders import ulimit as ulimit
+lazy from planc_runtime.plan.declarations.target_builders import pods as pods
+lazy from planc_runtime.plan.declarations.target_builders import release as release
+lazy from planc_runtime.plan.expressions.command_arguments import each_argument as each_argument
+lazy from planc_runtime.plan.expressions.environment_variables import env as env
+lazy from planc_runtime.plan.expressions.form_encoding import form_body as form_body
+lazy from planc_runtime.plan.expressions.form_encoding import multipart_body as multipart_body
+lazy from planc_runtime.plan.expressions.quantity_and_sql_helpers import (
+    exact_number as exact_number,
+)
+lazy from planc_runtime.plan.expressions.quantity_and_sql_helpers import param as param
+lazy from planc_runtime.plan.expressions.quantity_and_sql_helpers import quantity as quantity
+lazy from planc_runtime.plan.expressions.quantity_and_sql_helpers import sql as sql
+lazy from planc_runtime.plan.functions.python_builtins import abs_ as abs_
+lazy from planc_runtime.plan.functions.python_builtins import bool_ as bool_
+lazy from planc_runtime.plan.functions.python_builtins import dict_ as dict_
+lazy from planc_runtime.plan.functions.python_builtins import enumerate_ as enumerate_
+lazy from planc_runtime.plan.functions.python_builtins import list_ as list_
+lazy from planc_runtime.plan.functions.python_builtins import method as method
+lazy from planc_runtime.plan.functions.python_builtins import range_ as range_
+lazy from planc_runtime.plan.functions.python_builtins import reversed_ as reversed_
+lazy from planc_runtime.plan.functions.python_builtins import round_ as round_
+lazy from planc_runtime.plan.functions.python_builtins import slice_ as slice_
+lazy from planc_runtime.plan.functions.python_builtins import zip_ as zip_
+lazy from planc_runtime.plan.statements.overlaps import allowed_harm as allowed_harm
+lazy from planc_runtime.plan.statements.overlaps import declared_job as declared_job
+lazy from planc_runtime.plan.statements.overlaps import explored as explored
+lazy from planc_runtime.plan.statements.overlaps import explored_expect as explored_expect
+lazy from planc_runtime.plan.statements.overlaps import known_harm as known_harm
+lazy from planc_runtime.plan.statements.overlaps import no_advisory as no_advisory
 
 
 def _run(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> None:
-    from planc_runtime.engine.run import run_alone
-
     run_alone(declaration, parameters)
 
 
@@ -399,9 +398,9 @@ if not TYPE_CHECKING:
         "ScenarioDeclaration",
         "Stop",
         "TYPE_CHECKING",
-        "annotations",
         "operation_measure",
         "overload",
+        "run_alone",
         "statistic_measure",
     }
     __all__ = sorted(name for name in globals().keys() - _NOT_EXPORTED if not name.startswith("_"))

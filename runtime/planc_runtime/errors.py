@@ -2,8 +2,6 @@
 inconclusive or has a failed step.
 """
 
-from __future__ import annotations
-
 
 class PlancError(Exception):
     """An error for the user, with a message and a fix. It is never shown as a traceback.

@@ -9,8 +9,6 @@ exceeds its budget, the ratio is a lower bound. It runs only on the small histor
 sets exhaust memory on large ones. Times are CPU time; quote the ratios.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys
@@ -18,7 +16,7 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
@@ -29,7 +27,6 @@ from planc_runtime.checkers.measures import measure
 from planc_runtime.history import History, Outcome, Timeline, Verdict
 from support.histories import Shape, valid_history
 
-T = TypeVar("T")
 LARGEST_FOR_PLAIN = 10_000
 PLAIN_BUDGET = 20.0
 """Time limit of the reference search, in seconds."""
@@ -140,7 +137,7 @@ def judge(name: str, history: History, **options: Any) -> Verdict:
     return HISTORY_CHECKS[name](history, options=options, budget=Budget(5_000_000))
 
 
-def timed(action: Callable[[], T]) -> tuple[float, T]:
+def timed[T](action: Callable[[], T]) -> tuple[float, T]:
     began = time.process_time()
     result = action()
     return time.process_time() - began, result

@@ -9,8 +9,6 @@ before timing starts. Times are CPU time. Porcupine may use all cores, and is st
 the median of three runs, and planc uses a new process for each history.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import random

@@ -8,8 +8,6 @@ transaction takes effect at one moment. A history with a violation has one stale
 Times are CPU time. Elle is not compared, because its Clojars packages were not available.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

@@ -7,8 +7,6 @@ Docker Compose is `docker-compose` on the PATH, or the program that PLANC_DOCKER
 sides alternate, and medians are compared.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import os

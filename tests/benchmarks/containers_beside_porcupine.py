@@ -8,8 +8,6 @@ insert, and half remove. Each set element has an addition, a removal and lookups
 the middle of the history: two results are swapped, or a lookup is inverted.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import random

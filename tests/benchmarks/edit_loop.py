@@ -6,8 +6,6 @@ Of the installed pytest plug-ins, planc loads only those that come with it, so t
 can be compared. Each round runs every command once, and the table has the medians.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import re

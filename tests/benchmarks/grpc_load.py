@@ -8,8 +8,6 @@ unary call with a key and a value, and reads a field of the response. planc also
 What a tool needs to start and to connect is subtracted from its CPU time.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import statistics

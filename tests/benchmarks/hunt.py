@@ -8,8 +8,6 @@ the measured time. `--bug none` hunts the healthy store, where every failure is 
 hunt is stored in its own file, so a measurement can be resumed or shared by several processes.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -8,8 +8,6 @@ with the log in memory. For a violation, planc also finds a minimal counterexamp
 only gives the verdict. The benchmark therefore compares planc with and without that step.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import statistics

@@ -8,8 +8,6 @@ Toxiproxy with `go install github.com/Shopify/toxiproxy/v2/cmd/server@latest`. C
 compared if an engine is running. A missing peer is reported and left out.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import shutil

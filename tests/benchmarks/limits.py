@@ -10,8 +10,6 @@ No row runs `-n` at its limit: that needs a host with as many cores. The limits 
 replies, patterns and the two chains have no row either.
 """
 
-from __future__ import annotations
-
 import argparse
 import math
 import os

@@ -8,8 +8,6 @@ connections and one thread. As in a scenario, planc generates keys and values, r
 and records a history. The open loop runs at half the rate of the closed loop.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import contextlib

@@ -8,8 +8,6 @@ figures that depend less on other work on the host: that time without waiting fo
 time of the server's main thread.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

@@ -6,8 +6,6 @@ Responses come from memory, which excludes the server and the kernel. Operations
 of a hundred. The fastest tenth counts, because other work on the host can only slow them.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import itertools

@@ -6,8 +6,6 @@ Three real processes each need `--start` seconds until they listen for the first
 those of the whole `planc run`, with one scenario at a time.
 """
 
-from __future__ import annotations
-
 import argparse
 import subprocess
 import sys

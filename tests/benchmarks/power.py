@@ -6,8 +6,6 @@ It alternates between checking valid histories and checking them with injected a
 compares the median CPU times. Quote the shares, because the times depend on the host.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import random

@@ -6,8 +6,6 @@ The two versions of planc alternate, and their medians are compared. Under root,
 runs the mode `userns`.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

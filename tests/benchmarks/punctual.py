@@ -6,8 +6,6 @@ It needs Go and root. This process and the server get priority over all others, 
 own lag is measured. The rates are low, and leave most of the CPU to other work.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

@@ -8,8 +8,6 @@ CPU milliseconds, and a function of the standard library counts toward its calle
 another checkout, whose runs alternate with these, to compare two versions.
 """
 
-from __future__ import annotations
-
 import argparse
 import gc
 import hashlib
@@ -29,6 +27,11 @@ from pathlib import Path
 from types import FrameType
 from typing import Any
 from unittest import mock
+
+lazy from planc_runtime.engine.options import Options, Test
+lazy from planc_runtime.engine.run import run_scenario
+lazy from planc_runtime.forkserver import server as forkserver
+lazy from planc_runtime.plan.scenario import DECLARATION
 
 ROOT = Path(__file__).parents[2]
 SCENARIOS = {
@@ -88,10 +91,6 @@ def _owner(path: str) -> str | None:
 
 def scenario(module: str, test: str, reports: Path) -> Callable[[], float]:
     """Return a function that runs a scenario and returns its simulated seconds."""
-    from planc_runtime.engine.options import Options, Test
-    from planc_runtime.engine.run import run_scenario
-    from planc_runtime.plan.scenario import DECLARATION
-
     path = Path("generated", module).absolute()
     spec = importlib.util.spec_from_file_location(path.stem, path)
     assert spec is not None
@@ -155,8 +154,6 @@ def measure(module: str, test: str, sampled: bool) -> dict[str, Any]:
 
 def serve() -> None:
     """Answer each line of standard input, a scenario's, with a measurement."""
-    from planc_runtime.forkserver import server as forkserver
-
     if hasattr(forkserver, "prepare"):
         forkserver.prepare()
     else:

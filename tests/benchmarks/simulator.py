@@ -7,8 +7,6 @@ seconds per CPU second; quote the ratios. Do not compare the forms of the exchan
 one uses a timer and a queue, one uses streams, and the last is the five-node Raft store.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import statistics

@@ -6,15 +6,12 @@ The sides alternate, and medians are compared.
 `--docker` adds containers if an engine is running.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import statistics
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
 
 from servers import by_hand, by_planc
 
@@ -25,7 +22,6 @@ conditions. *Whole scenario* includes the network, the supervisor and the tear-d
 etcd varies on both sides, because a split vote costs a second. For Redis, a scenario first runs
 six set-up commands.
 """.strip()
-T = TypeVar("T")
 HANDS: dict[str, Callable[[Path], float]] = {
     "etcd": by_hand.etcd,
     "redis": by_hand.redis,
@@ -80,7 +76,7 @@ def table(rounds: int, backends: list[str]) -> list[str]:
     return lines
 
 
-def _apart(what: Callable[[Path], T]) -> T:
+def _apart[T](what: Callable[[Path], T]) -> T:
     with tempfile.TemporaryDirectory(prefix="planc-startup-") as folder:
         return what(Path(folder))
 

@@ -6,8 +6,6 @@ It takes about four minutes, and needs etcd and an idle host. Both versions run 
 plans and services, so that only planc differs. The benchmark fails if a seed's history differs.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import os

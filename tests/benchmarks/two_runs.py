@@ -8,8 +8,6 @@ All three test one build of etcd with `-cover`, whose source is in the project. 
 that build, which needs Go and its module proxy, and takes minutes.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import shutil

@@ -6,6 +6,7 @@ A release adds the names that its manual adds. To remove one is a break, and nee
 
 import importlib
 import inspect
+from annotationlib import Format, get_annotations
 from collections import defaultdict
 from pathlib import Path
 
@@ -23,7 +24,7 @@ def split(member):
 
 
 def has_attribute(owner, name):
-    declared = (vars(base).get("__annotations__", {}) for base in owner.__mro__)
+    declared = (get_annotations(base, format=Format.STRING) for base in owner.__mro__)
     return hasattr(owner, name) or any(name in annotations for annotations in declared)
 
 
@@ -31,7 +32,8 @@ def rejected(function, parameters):
     """Return the parameters that a function no longer accepts by keyword."""
     if not parameters:
         return []
-    accepted = getattr(function, "model_fields", None) or inspect.signature(function).parameters
+    signature = inspect.signature(function, annotation_format=Format.STRING)
+    accepted = getattr(function, "model_fields", None) or signature.parameters
     return [name for name in parameters if name not in accepted]
 
 

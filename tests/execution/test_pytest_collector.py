@@ -1,7 +1,5 @@
 """`pytest plans/`: plans collected as files behave like any other tests."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The entries that all caches share."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests that a session ends with the process that started it, even if that was killed."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Tests of `planc recheck`."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

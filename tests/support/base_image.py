@@ -11,8 +11,6 @@ engine already has an identical one. The script needs only the standard library.
         --user redis:999 --change 'VOLUME /data' --change 'CMD ["redis-server"]'
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import hashlib

@@ -1,7 +1,5 @@
 """Seeded histories that are well formed, and that a store with a bug could have produced."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Counts of function calls, with which tests bound the cost of a hot path without a clock."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Comparison of planc's Compose reader with `docker-compose config`, which needs no engine."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The keywords of a plan or a fragment. A word counts only where the parser takes it as one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from contextlib import suppress
 

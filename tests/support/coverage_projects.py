@@ -4,8 +4,6 @@ The services are in tests/runtime/code_coverage/services. Each answers one reque
 and handles no signal. A comment such as `mark: before` names the request that runs its line.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

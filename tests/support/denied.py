@@ -3,8 +3,6 @@
 python tests/support/denied.py unshare,seccomp COMMAND ARGUMENT...
 """
 
-from __future__ import annotations
-
 import ctypes
 import errno
 import os

@@ -1,7 +1,5 @@
 """Helpers for tests of container nodes. Without a container engine, those tests are skipped."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import os

@@ -1,7 +1,5 @@
 """Complete plans around the examples of the grammar and of the lint rules."""
 
-from __future__ import annotations
-
 from planc_grammar.reference import ReferenceEntry
 from support.lint_preamble import HEAD, LIBRARY
 

@@ -4,8 +4,6 @@ It stores objects, and implements resource versions, preconditions, pages and la
 the API concepts of the Kubernetes documentation describe them. It has no controllers.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

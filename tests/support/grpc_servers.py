@@ -1,7 +1,5 @@
 """Two gRPC servers for the tests' probe.proto, on grpc-go and on gRPC's C core."""
 
-from __future__ import annotations
-
 import itertools
 import subprocess
 import sys

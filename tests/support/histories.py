@@ -4,8 +4,6 @@ In a generated history, every operation takes effect at one moment between its i
 completion. A checker that rejects one is wrong.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable
 from dataclasses import dataclass, replace

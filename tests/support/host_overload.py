@@ -5,8 +5,6 @@ can happen to any real-time scenario that runs beside other tests, and says noth
 No other failure is repeated, so an intermittent wrong verdict still fails the test run.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator
@@ -53,6 +51,6 @@ def _ended_overloaded(item: pytest.Item) -> bool:
             if summary["verdict"] != "passed":
                 results = (*summary["reasons"], *summary["expectations"])
                 return any(each["kind"] == ResultKind.OVERLOAD for each in results)
-        except (ValueError, LookupError, TypeError):
+        except ValueError, LookupError, TypeError:
             continue  # Some tests write damaged reports, or those of earlier releases.
     return False

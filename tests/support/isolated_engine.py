@@ -6,8 +6,6 @@ The engine has no route out. It gets stand-ins for the images that planc would p
 image already has the packages that pip would download.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

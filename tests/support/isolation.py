@@ -5,8 +5,6 @@ Transactions take effect in some serial order, and each level says which of the 
 transaction may read.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

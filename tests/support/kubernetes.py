@@ -1,7 +1,5 @@
 """Access to the cluster of tests/runtime/kubernetes. Tests are skipped if it cannot run."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import json

@@ -3,8 +3,6 @@
 It makes real connections, and reads /proc and the nftables ruleset from this host.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import json

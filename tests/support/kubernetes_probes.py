@@ -1,7 +1,5 @@
 """Pods of probe servers with `PodFaults`, and checks of their faults that use no agent."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Runs of planc against the test cluster of tests/runtime/kubernetes/cluster."""
 
-from __future__ import annotations
-
 import hashlib
 import subprocess
 import sys

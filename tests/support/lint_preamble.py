@@ -1,7 +1,5 @@
 """The start of a plan, and its library, that the examples of the lint rules continue."""
 
-from __future__ import annotations
-
 LIBRARY = """\
 library "kv"
 

@@ -4,8 +4,6 @@ A short timeout also expires when the host stalls. A test can instead set a long
 event after which it should expire, and advance the clock.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 _LONGEST_STEP = 0.1

@@ -4,8 +4,6 @@ Operations have wrong arguments, and results have any shape. Running this module
 checker's result for a sample, to compare two versions.
 """
 
-from __future__ import annotations
-
 import random
 import sys
 from typing import Any

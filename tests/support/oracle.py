@@ -3,8 +3,6 @@
 It shares only the models with the checkers, and is fast enough for millions of histories.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from typing import Any

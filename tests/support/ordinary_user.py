@@ -1,7 +1,5 @@
 """A user whose only privilege is access to the container engine's socket."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -4,8 +4,6 @@
 with meaningless names and hostile strings.
 """
 
-from __future__ import annotations
-
 from functools import cache
 
 from hypothesis import strategies as st

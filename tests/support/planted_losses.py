@@ -5,8 +5,6 @@ The other four are harmless. To count how often the account names the right one 
 PYTHONPATH=tests python -m support.planted_losses
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import random

@@ -1,7 +1,5 @@
 """The tests that run on macOS and Windows, real or emulated. The others are not collected there."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from planc_host.platform_support import LINUX, MACOS, WINDOWS, host_system

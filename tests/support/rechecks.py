@@ -1,7 +1,5 @@
 """The comparison of stored verdicts with what `planc recheck` derives from the same folders."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from planc_runtime.engine.summary.replay import replay_scenario

@@ -1,7 +1,5 @@
 """Replacement of every message of the runtime by one text, at the types that carry messages."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Helper that compiles and runs a plan in this process, which is faster than `planc run`."""
 
-from __future__ import annotations
-
 import runpy
 from pathlib import Path
 

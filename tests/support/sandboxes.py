@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from planc.syntax import parser_cache
+lazy from planc_runtime.linux.detection import network_mode
 
 ORDINARY_USER = 54321
 
@@ -15,8 +16,6 @@ ORDINARY_USER = 54321
 @pytest.fixture
 def folder():
     """A folder that any user can reach, unlike `tmp_path`, on a host that has the sandbox."""
-    from planc_runtime.linux.detection import network_mode
-
     if reason := network_mode.select().missing.get(network_mode.FILE_VIEW):
         pytest.skip(reason)
     with tempfile.TemporaryDirectory(prefix="planc-") as name:

@@ -1,7 +1,5 @@
 """Validators for output formats, which use the consumers' own schemas."""
 
-from __future__ import annotations
-
 import json
 from functools import cache
 from pathlib import Path

@@ -5,8 +5,6 @@ itself. A process that has collected the whole suite has about two thousand of t
 them slows down each short simulation. A module in a node's own folders is still private.
 """
 
-from __future__ import annotations
-
 import sys
 
 _TOOLS = frozenset({

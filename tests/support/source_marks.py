@@ -1,7 +1,5 @@
 """Source marks for hand-written test modules, which are easier to read at the end of a line."""
 
-from __future__ import annotations
-
 import re
 
 _MARKED = re.compile(r"(?P<code>(?P<indent> *)\S.*)  (?P<mark># \S+\.plan:\d+)")

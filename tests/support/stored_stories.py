@@ -3,8 +3,6 @@
 python tests/support/stored_stories.py NAME reports/PLAN/scenarios/TEST
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Real database servers for tests. They listen only on a Unix socket or on loopback."""
 
-from __future__ import annotations
-
 import getpass
 import os
 import shutil

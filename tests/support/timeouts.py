@@ -9,8 +9,6 @@ that error for the crash of the node that was running, and goes on. The signal t
 and a test that outlasted its limit fails even if it then ends well.
 """
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Generator
 from types import FrameType
@@ -61,7 +59,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+def pytest_runtest_call(item: pytest.Item) -> Generator[None]:
     yield
     if item.stash.get(_EXPIRED, False):
         pytest.fail("The test caught the error of its timeout.", pytrace=False)

@@ -1,7 +1,5 @@
 """Tokens of a plan as the parser reads them, with which tests compare the highlighters."""
 
-from __future__ import annotations
-
 from planc.source.file import SourceFile
 from planc.syntax.complete_tree_builder import TreeBuilder
 from planc.syntax.lalr import LalrParser

@@ -1,7 +1,5 @@
 """Virtual environments of a project in which planc is not installed."""
 
-from __future__ import annotations
-
 import venv
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Helpers that bind a client without a scenario, and serve an ASGI application on loopback."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import socket
@@ -10,6 +8,8 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from random import Random
 from typing import Any
+
+lazy import uvicorn
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, connect
@@ -40,8 +40,6 @@ async def connected(spec: ClientSpec, port: int) -> AsyncIterator[Any]:
 @asynccontextmanager
 async def served(application: Any) -> AsyncIterator[int]:
     """Run an application on uvicorn, and yield its port."""
-    import uvicorn
-
     config = uvicorn.Config(application, log_config=None, lifespan="off", ws="none")
     config.load()
     server = uvicorn.Server(config)

@@ -1,7 +1,5 @@
 """The compiler and the tools on `explore together`."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests that the verbs do linear work on long plans, and that long chains cause no crash."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 from pathlib import Path

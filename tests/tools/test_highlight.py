@@ -1,7 +1,5 @@
 """The Pygments lexer: lossless tokenization and keyword classification."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

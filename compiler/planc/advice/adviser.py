@@ -1,7 +1,5 @@
 """Selection of the advice for each invalid line, among the suggestions that compile."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace

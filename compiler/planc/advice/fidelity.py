@@ -1,7 +1,5 @@
 """Comparison of a suggestion with the line that it replaces."""
 
-from __future__ import annotations
-
 import re
 
 from planc.advice.words import table

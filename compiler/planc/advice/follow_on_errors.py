@@ -5,8 +5,6 @@ Other declarations know that it is incomplete. Likewise, an error in a part of a
 unknown name, is the only error of all that contains that part.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 

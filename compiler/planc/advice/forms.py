@@ -3,8 +3,6 @@
 A form has placeholders, and takes nothing from the line, so it cannot misplace a node or an amount.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from functools import cache

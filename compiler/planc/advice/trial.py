@@ -1,7 +1,5 @@
 """Trial compilation of a file with edits, which shows whether a suggestion works in its place."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from time import thread_time

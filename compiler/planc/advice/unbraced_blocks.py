@@ -1,7 +1,5 @@
 """The extent of a block that was written without braces, as in Gherkin, YAML or Python."""
 
-from __future__ import annotations
-
 import re
 
 from planc.diagnostics import Edit

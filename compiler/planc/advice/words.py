@@ -1,7 +1,5 @@
 """The table of synonyms, which maps the phrases of a line to words of the language."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Check that no `allow` accepts changes which its author has not seen."""
 
-from __future__ import annotations
-
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.syntax import nodes as n
 

@@ -6,22 +6,12 @@ One pass collects the errors of all files. A model is built even if there are er
 valid only if there are none.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from planc import model as m
 from planc.analysis.allowance_checks import check_allowances
 from planc.analysis.clients.client_resolver import client
-from planc.analysis.clients.sql_interleaving_resolver import schedule
-from planc.analysis.clients.state_machine_resolver import machine
 from planc.analysis.expressions import constant_folding
-from planc.analysis.expressions.changing_values import (
-    check_early_value,
-    repeated_parameters,
-    watched_parameters,
-)
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.loading.project_loader import Project, SourceTree
 from planc.analysis.loading.python_module_checks import PythonModules
@@ -53,7 +43,6 @@ from planc.analysis.scenarios.scenario_resolver import (
     title_text,
 )
 from planc.analysis.services.cluster_resolver import cluster
-from planc.analysis.services.mock_resolver import mock
 from planc.analysis.services.service_resolver import service
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.statements.statement_placement_rules import shared_context
@@ -64,10 +53,18 @@ from planc.model.blocks import places_of
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import with_fields
-from planc_host import optional_parts
-
-if TYPE_CHECKING:
-    from planc.analysis.configurations import Configuration
+lazy from planc.analysis.clients.sql_interleaving_resolver import schedule
+lazy from planc.analysis.clients.state_machine_resolver import machine
+lazy from planc.analysis.compose.stack_resolver import declare_stack
+lazy from planc.analysis.configurations import Configuration, configurations
+lazy from planc.analysis.expressions.changing_values import (
+    check_early_value,
+    repeated_parameters,
+    watched_parameters,
+)
+lazy from planc.analysis.parameter_checks import ParameterChecker
+lazy from planc.analysis.services.extension_resolver import declare_extension
+lazy from planc.analysis.services.mock_resolver import mock
 
 _EMITTED_DECLARATIONS = (
     m.Let, m.Service, m.Cluster, m.Client, m.Workload, m.FaultDeclaration, m.Mock, m.StateMachine,
@@ -124,8 +121,6 @@ class Analyzer:
         header, self.files[file.path] = file.tree.header, FileSymbols(file.path)
         if header is None or not header.loops:
             return self.collect(file, self.files[file.path])
-        from planc.analysis.configurations import configurations
-
         plain = self.collect_values(file, self.files[file.path])
         found = self.configured[file.path] = []
         for each in configurations(self.resolver, self.project, header, plain):
@@ -163,11 +158,9 @@ class Analyzer:
             self.import_groups(file_symbols, used.node, library)
         extensions = [node for node in file.tree.declarations if isinstance(node, n.Extend)]
         for stack in file.stacks:
-            optional_parts.declare_stack(self.resolver.names, file_symbols, stack)
+            declare_stack(self.resolver.names, file_symbols, stack)
         imply_clusters(file_symbols, file.tree, self.registry)
         if extensions:
-            from planc.analysis.services.extension_resolver import declare_extension
-
             for extension in extensions:
                 declare_extension(self.resolver, file_symbols, extension)
         imply_workloads(file_symbols, file.tree, self.registry)
@@ -367,8 +360,6 @@ class Analyzer:
             )
 
     def check_parameters(self, file: SourceTree, plan: m.Plan) -> None:
-        from planc.analysis.parameter_checks import ParameterChecker
-
         symbols = (
             symbol
             for used in file.reach()

@@ -4,8 +4,6 @@ The plan is analysed once for each, with the parameter as a `let`. It is therefo
 every declaration, and each configuration has its own declarations and scenarios.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A check reports a diagnostic by its permanent name, such as `unknown-name`. The 
 explanation come from the tables in `planc.diagnostics`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Builder of the semantic model of a library, a file of declarations that plans import."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.analyzer import Analyzer
 

@@ -1,18 +1,14 @@
 """Check that each parameter which a project declares or sets has an effect."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING
 
 from planc import model as m
 from planc.diagnostics import Severity, did_you_mean
 from planc.source.span import Span
 from planc_host.bundled_libraries import is_bundled
-
-if TYPE_CHECKING:
-    from planc.analysis.loading.project_loader import Project, SourceTree
+lazy from planc.analysis.loading.project_loader import Project, SourceTree
+lazy from planc.analysis.loading.python_parameter_reads import parameters_read
 
 _Pairs = Iterable[tuple[str, m.Expression]]
 
@@ -107,8 +103,6 @@ class ParameterChecker:
 
     @cached_property
     def _read_by_python(self) -> set[str] | None:
-        from planc.analysis.loading.python_parameter_reads import parameters_read
-
         own = (each for each in self._declarations if not is_bundled(each.span.path))
         parts = m.walk((*own, *self._plan.declarations, *self._plan.scenarios))
         references = {reference for each in parts if (reference := _python_of(each))}

@@ -1,7 +1,5 @@
 """Reader of the settings in a declaration's body, which reports duplicate and missing settings."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 

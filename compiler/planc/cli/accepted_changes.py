@@ -1,7 +1,5 @@
 """`planc diff --accept`, which writes the lines that accept the changes that the gate stops."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from planc.config import CONFIG, config_path

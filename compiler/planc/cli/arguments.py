@@ -1,7 +1,5 @@
 """The argument parser of all commands, with shared options and argument types."""
 
-from __future__ import annotations
-
 import argparse
 import re
 from collections.abc import Collection, Mapping, Sequence
@@ -15,6 +13,8 @@ from planc_host.platform_support import BACKENDS
 from planc_host.system_calls.paths import absolute_path
 from planc_vocabulary.limits import STRETCH, Limit
 from planc_vocabulary.phrases import noun_for
+lazy from planc.vocabulary.backends.plugins import plugin_backends
+lazy from planc_vocabulary.server_addresses import parse_address
 
 OUTPUT_FORMATS = ("full", "concise", "json", "github", "gitlab", "sarif")
 DOCUMENT_FORMATS = ("json", "gitlab", "sarif")
@@ -135,8 +135,6 @@ def output_folder(text: str) -> Path:
 
 
 def _hosts(text: str) -> list[str]:
-    from planc_vocabulary.server_addresses import parse_address
-
     found = []
     for word in map(str.strip, text.split(",")):
         try:
@@ -162,8 +160,6 @@ def backend_name(word: str) -> str:
     """Parse the name of a built-in backend, or of one that an installed package provides."""
     if word in BACKENDS:
         return word
-    from planc.vocabulary.backends.plugins import plugin_backends
-
     return one_of("backend", (*BACKENDS, *plugin_backends()))(word)
 
 

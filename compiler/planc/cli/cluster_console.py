@@ -1,7 +1,5 @@
 """The console of a held cluster, which prints its URLs and logs and runs the lines of the user."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterable

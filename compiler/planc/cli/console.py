@@ -4,20 +4,18 @@ lines.
 Every command imports this module, so it imports almost nothing itself.
 """
 
-from __future__ import annotations
-
 import os
 import sys
+lazy import json
+lazy from typing import TextIO
+
+lazy from rich.console import Console
 
 from planc_host.ci_commands import DisarmedStream, disarm_json
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from typing import TextIO
-
-    from rich.console import Console
-
-    from planc.errors import UsageError
+lazy from planc.cli.arguments import DOCUMENT_FORMATS
+lazy from planc.errors import UsageError
+lazy from planc_host.text_sanitizer import sanitize
+lazy from planc_host.text_wrapping import wrapped
 
 RED, BOLD, CYAN, RESET = "\x1b[1;31m", "\x1b[1m", "\x1b[1;36m", "\x1b[0m"
 TABLE_WIDTH = 160
@@ -51,8 +49,6 @@ def print_line(text: str) -> None:
 
 def print_formatted(text: str, output_format: str, stream: TextIO | None = None) -> None:
     """Print text that a program may read. Plain `print` would disarm annotations and alter JSON."""
-    from planc.cli.arguments import DOCUMENT_FORMATS
-
     target: object = stream or sys.stdout
     if output_format == "github" and isinstance(target, DisarmedStream):
         target.write_annotations(text)
@@ -61,8 +57,6 @@ def print_formatted(text: str, output_format: str, stream: TextIO | None = None)
 
 
 def print_json(value: object) -> None:
-    import json
-
     print_formatted(json.dumps(value, indent=2) + "\n", "json")
 
 
@@ -88,8 +82,6 @@ def text_width() -> int:
 
 def rich_console(stream: TextIO | None = None, width: int = TABLE_WIDTH) -> Console:
     """Return a console for text, tables and live displays. A terminal keeps its own width."""
-    from rich.console import Console
-
     stream = stream or sys.stdout
     terminal = stream.isatty()
     return Console(
@@ -105,8 +97,5 @@ def rich_console(stream: TextIO | None = None, width: int = TABLE_WIDTH) -> Cons
 
 def print_wrapped(console: Console, text: str, indent: int, style: str | None = None) -> None:
     """Print text wrapped at spaces. A word that is wider than the console is not split."""
-    from planc_host.text_sanitizer import sanitize
-    from planc_host.text_wrapping import wrapped
-
     for line in sanitize(text).splitlines() or [""]:
         console.print(wrapped(line, console.width, indent), style=style, soft_wrap=True)

@@ -1,11 +1,12 @@
 """The handler for internal errors, which writes the traceback to a file for a bug report."""
 
-from __future__ import annotations
-
 import os
 import sys
 import tempfile
 from pathlib import Path
+lazy import platform
+lazy import traceback
+lazy from importlib import metadata
 
 from planc.cli.console import print_error
 from planc.errors import UsageError
@@ -16,9 +17,6 @@ FOLDER = ".planc"
 
 def report(error: BaseException, arguments: list[str]) -> None:
     """Write the traceback to a file and print where it is."""
-    import platform
-    import traceback
-
     lines = [
         f"planc {version()}, Python {platform.python_version()}, {platform.platform()}",
         f"arguments: {arguments!r}",
@@ -35,8 +33,6 @@ def report(error: BaseException, arguments: list[str]) -> None:
 
 
 def version() -> str:
-    from importlib import metadata
-
     try:
         return metadata.version("planc")
     except metadata.PackageNotFoundError:

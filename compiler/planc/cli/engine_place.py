@@ -1,7 +1,5 @@
 """The place of scenarios that may need a runner on a container engine."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections.abc import Collection, Iterator, Sequence
@@ -11,13 +9,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli.console import print_line
-from planc.cli.engine_options import OPT_IN, Place
 from planc.cli.local_advice import local_advice
+from planc.cli.place import OPT_IN, Place
 from planc.errors import UsageError
 from planc.execution.remote.container_engine.choice import engine_for
+lazy from planc.config import Config
+lazy from planc.execution.remote.container_engine.runner_container import runner_container
 
-if TYPE_CHECKING:
-    from planc.config import Config
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.container_engine.description import Description
 
 
@@ -36,8 +35,6 @@ class EnginePlace(Place):
     def sessions(self, root: Path, config: Config) -> AbstractContextManager[None]:
         if self.engine is None:
             return _followed_by(self.advice)
-        from planc.execution.remote.container_engine.runner_container import runner_container
-
         arguments = [OPT_IN] if self.engine.address.is_remote else []
         return runner_container(self.engine, self.backends, root, config, arguments, print_line)
 

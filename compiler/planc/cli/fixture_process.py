@@ -4,8 +4,6 @@ It reads lines of `[id, method, arguments]`, and writes lines of `[id, value, pr
 line has no id. The end of its input stops the cluster.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

@@ -1,21 +1,15 @@
 """The options of `planc run` as a job records them, and as `--merge` restores them."""
 
-from __future__ import annotations
-
 import hashlib
 from pathlib import Path
-from typing import TYPE_CHECKING
+lazy import argparse
 
 from planc.errors import UsageError, flag_of
 from planc.execution.runner.result import NO_TESTS
 from planc_runtime.results.manifest import Job
-
-if TYPE_CHECKING:
-    import argparse
-
-    from planc.execution.runner.result import RunResult
-    from planc.execution.runner.selection import Selection
-    from planc.project.project import Compiled
+lazy from planc.execution.runner.result import RunResult
+lazy from planc.execution.runner.selection import Selection
+lazy from planc.project.project import Compiled
 
 JOB_CONDITIONS = (
     "profile", "on", "seed", "simulator", "repeat", "stretch", "plant", "control", "coverage",

@@ -4,23 +4,18 @@ They exist only on the command line. A pull request can change plans and planc.y
 be able to choose the cluster, the namespace or the opt-ins.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import re
 from collections.abc import Collection
 from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc.cli.arguments import Parser
 from planc.errors import UsageError, flag_of
 from planc.execution.runner.selection import Selection
-from planc_host import optional_parts
-
-if TYPE_CHECKING:
-    from planc.project.project import Compiled, Project
+lazy from planc.cli import kubernetes_target
+lazy from planc.project.project import Compiled, Project
 
 _OPTIONS = (
     "context", "namespace", "image", "image_pull_secret", "adopt", "allow_drain",
@@ -92,8 +87,7 @@ def read_target(options: argparse.Namespace, backends: Collection[str]) -> objec
                 f"`{flag_of(name)}` is for --on kubernetes", "add that, or leave it out"
             )
         return None
-    target: object = optional_parts.kubernetes_target(options, backends, given)
-    return target
+    return kubernetes_target.target_of(options, backends, given)
 
 
 def runner_pod_for(
@@ -106,7 +100,4 @@ def runner_pod_for(
     """Return the context in which the backend's sessions run, which is empty without a target."""
     if target is None:
         return nullcontext()
-    pod: AbstractContextManager[None] = optional_parts.runner_pod(
-        options, target, project, Selection(compiled, only)
-    )
-    return pod
+    return kubernetes_target.pod_for(options, target, project, Selection(compiled, only))

@@ -1,13 +1,13 @@
 """The target that the options of `--on kubernetes` name, and its runner pod."""
 
-from __future__ import annotations
-
 import argparse
 import importlib.util
 from collections.abc import Collection
 from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy import yaml
 
 from planc.cli.console import print_line
 from planc.errors import UsageError, flag_of
@@ -15,10 +15,11 @@ from planc.execution.remote.kubernetes.target import Target
 from planc.execution.runner.selection import Selection
 from planc.project.host_capabilities import require_backend
 from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
-
-if TYPE_CHECKING:
-    from planc.execution.remote.kubernetes.plan_usage import PlanUsage
-    from planc.project.project import Project
+lazy from planc.cli.output.kubernetes_dry_run import show_dry_run
+lazy from planc.execution.remote.kubernetes.plan_usage import PlanUsage, plan_usage
+lazy from planc.execution.remote.kubernetes.runner_pod import runner_pod
+lazy from planc.project.project import Project
+lazy from planc_host.program_lookup import install_extra
 
 _UNSUPPORTED = {
     "pdb": "the runner pod has no terminal",
@@ -30,8 +31,6 @@ _UNSUPPORTED = {
 
 def require_extra() -> None:
     if not all(map(importlib.util.find_spec, ("aiohttp", "kubernetes_asyncio"))):
-        from planc_host.program_lookup import install_extra
-
         raise UsageError("the extra `kubernetes` is not installed", install_extra("kubernetes"))
 
 
@@ -80,8 +79,6 @@ def target_of(
 
 
 def _read_overrides(path: Path) -> dict[str, Any]:
-    import yaml
-
     example = 'write it as: {spec: {nodeSelector: {pool: "tests"}}}'
     try:
         content = yaml.load(decode_text(path.read_bytes()), yaml.SafeLoader)
@@ -103,8 +100,6 @@ def _read_overrides(path: Path) -> dict[str, Any]:
 def _usage_of(
     options: argparse.Namespace, target: Target, project: Project, selection: Selection
 ) -> PlanUsage:
-    from planc.execution.remote.kubernetes.plan_usage import plan_usage
-
     k, tags = getattr(options, "k", None), getattr(options, "m", None)
     return plan_usage(project, selection, adopt=target.adopt, k=k, tags=tags)
 
@@ -112,16 +107,12 @@ def _usage_of(
 def dry_run(
     options: argparse.Namespace, target: Target, project: Project, selection: Selection
 ) -> int:
-    from planc.cli.output.kubernetes_dry_run import show_dry_run
-
     return show_dry_run(project, target, _usage_of(options, target, project, selection))
 
 
 def pod_for(
     options: argparse.Namespace, target: Target, project: Project, selection: Selection
 ) -> AbstractContextManager[None]:
-    from planc.execution.remote.kubernetes.runner_pod import runner_pod
-
     usage = _usage_of(options, target, project, selection)
     if not usage.scenarios:
         # pytest decides what `-k` selects, and also matches the names of folders.

@@ -1,12 +1,10 @@
 """The option `--lf` of `planc run`, which continues the last run with what it has left undone."""
 
-from __future__ import annotations
-
 import argparse
 import shlex
 from collections import defaultdict
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc.cli.job_options import JOB_CONDITIONS
 from planc.cli.run_options import run_parser
@@ -18,9 +16,7 @@ from planc_runtime.results.manifest import Job
 from planc_runtime.results.progress_messages import OK_VERDICTS, ScenarioResult
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict, read_gates
 from planc_runtime.results.summary import ScenarioSummary
-
-if TYPE_CHECKING:
-    from planc.config.schema import Gates
+lazy from planc.config.schema import Gates
 
 _CONDITIONS = ("on", "seed", "plant", "control", "stretch")
 """The options without which a failure may not recur. Hosts are never allowed implicitly."""

@@ -1,7 +1,5 @@
 """The advice to use the backend `local` on a host that cannot use `docker`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -3,13 +3,20 @@
 Every invocation imports this module, so it imports almost nothing itself.
 """
 
-from __future__ import annotations
-
 import sys
+lazy from pathlib import Path
 
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
 from planc_host import startup_tuning
 from planc_host.ci_commands import DisarmedOutput
+lazy from planc.cli import crash_report
+lazy from planc.cli.console import prepare, print_error
+lazy from planc.cli.crash_report import version
+lazy from planc.config import find_root
+lazy from planc.errors import UsageError, suggestion
+lazy from planc.execution.runner.forkserver_client import session_started_early
+lazy from planc_host.closed_output import guard_output, write_error
+lazy from planc_host.dataclass_cache import cache_dataclasses
 
 _GROUPS = {
     "write plans": {
@@ -71,8 +78,6 @@ def main(arguments: list[str] | None = None) -> int:
 
 
 def _status_of(arguments: list[str], *, is_process: bool) -> int:
-    from planc.errors import UsageError
-
     try:
         if is_process and _starts_one_session(arguments):
             return _dispatch_with_early_session(arguments)
@@ -80,8 +85,6 @@ def _status_of(arguments: list[str], *, is_process: bool) -> int:
             _tune_startup(arguments[0] if arguments else "")
         return _dispatch(arguments)
     except UsageError as error:
-        from planc.cli.console import print_error
-
         print_error(error)
         return CANNOT_RUN
     except SystemExit as exit:
@@ -97,6 +100,9 @@ def _tune_startup(verb: str) -> None:
     # The language server and forwarded connections must respond without long pauses.
     if verb not in ("lsp", "up"):
         startup_tuning.postpone_collections()
+    # The other verbs create few dataclasses, or none if their result is cached.
+    if verb in _RUNNING_VERBS:
+        cache_dataclasses("command")
 
 
 def _starts_one_session(arguments: list[str]) -> bool:
@@ -107,20 +113,12 @@ def _starts_one_session(arguments: list[str]) -> bool:
 
 
 def _dispatch_with_early_session(arguments: list[str]) -> int:
-    from pathlib import Path
-
-    from planc.config import find_root
-    from planc.execution.runner.forkserver_client import session_started_early
-
     with session_started_early(Path(find_root())):
         _tune_startup(arguments[0])
         return _dispatch(arguments)
 
 
 def _dispatch(arguments: list[str]) -> int:
-    from planc.cli.console import prepare
-    from planc_host.closed_output import guard_output
-
     guard_output()
     prepare()
     verb = arguments[0] if arguments else "--help"
@@ -128,8 +126,6 @@ def _dispatch(arguments: list[str]) -> int:
         print(usage(), end="")
         return CLEAN if arguments else CANNOT_RUN
     if verb in ("--version", "-V"):
-        from planc.cli.crash_report import version
-
         print(f"planc {version()}")
         return CLEAN
     if verb not in VERBS:
@@ -142,9 +138,7 @@ def _dispatch(arguments: list[str]) -> int:
 
 
 def module_of(verb: str) -> str:
-    from planc_host import optional_parts
-
-    return optional_parts.VERBS.get(verb, f"planc.cli.verbs.{verb}")
+    return f"planc.cli.verbs.{verb}"
 
 
 def usage() -> str:
@@ -160,8 +154,6 @@ def usage() -> str:
 
 
 def _unknown(verb: str) -> Exception:
-    from planc.errors import UsageError, suggestion
-
     kind = "option" if verb.startswith("-") else "verb"
     known = ("--help", "--version") if kind == "option" else VERBS
     return UsageError(
@@ -172,8 +164,6 @@ def _unknown(verb: str) -> Exception:
 
 def _output_is_lost(arguments: list[str]) -> bool:
     """Return whether a write has failed. After `planc list | head`, that is no loss."""
-    from planc_host.closed_output import write_error
-
     sys.stdout.flush()
     if (error := write_error()) is None:
         return False
@@ -185,12 +175,7 @@ def _output_is_lost(arguments: list[str]) -> bool:
 
 
 def _unexpected(error: Exception, arguments: list[str]) -> int:
-    from planc.cli import crash_report
-
     if isinstance(error, OSError) and error.filename is not None:
-        from planc.cli.console import print_error
-        from planc.errors import UsageError
-
         reason = error.strerror or type(error).__name__
         print_error(UsageError(f"{error.filename}: {reason}"))
         return CANNOT_RUN

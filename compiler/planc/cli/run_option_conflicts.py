@@ -1,17 +1,13 @@
 """The options of `planc run` that cannot be combined, or that have no effect together."""
 
-from __future__ import annotations
-
 import importlib.util
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING
+lazy import argparse
 
 from planc.cli.arguments import require_opt_in
 from planc.cli.run_options import has_xdist_workers
 from planc.errors import UsageError
-
-if TYPE_CHECKING:
-    import argparse
+lazy from planc_host.program_lookup import install_wheels
 
 SHRINKING_BACKENDS = ("sim", "local", "docker")
 """The backends on which each run of the shrinker gets a new cluster on this host."""
@@ -110,6 +106,4 @@ def _is_given(options: argparse.Namespace, flag: str) -> bool:
 def _require_xdist() -> None:
     """Raise UsageError if pytest-xdist is missing from the environment."""
     if importlib.util.find_spec("xdist") is None:
-        from planc_host.program_lookup import install_wheels
-
         raise UsageError("`-n` needs pytest-xdist", install_wheels("pytest-xdist"))

@@ -1,11 +1,9 @@
 """The command-line options of `planc run`, and their translation to pytest options."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
+lazy import argparse
 
 from planc.cli import engine_options, kubernetes_options
 from planc.cli.arguments import (
@@ -23,9 +21,7 @@ from planc_vocabulary import limits
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.severities import SEVERITIES
 from planc_vocabulary.simulator_versions import CURRENT, FIRST
-
-if TYPE_CHECKING:
-    import argparse
+lazy from planc_vocabulary.controls.argument_parser import parse_control
 
 _MOST_SHARDS = 1000
 
@@ -79,8 +75,6 @@ def _control(text: str) -> str:
     if name not in CONTROLS:
         known = f"the controls are {', '.join(CONTROLS)}"
         raise UsageError(f"there is no control `{name}`", suggestion(name, list(CONTROLS), known))
-    from planc_vocabulary.controls.argument_parser import parse_control
-
     try:
         return str(parse_control(text))
     except ValueError as error:

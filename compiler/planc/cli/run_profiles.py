@@ -1,16 +1,11 @@
 """Resolver that fills in the unset options of `planc run` from a named profile in planc.yaml."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+lazy import argparse
 
 from planc.errors import UsageError, suggestion
-
-if TYPE_CHECKING:
-    import argparse
-
-    from planc.config import Config
-    from planc.config.schema import Gates, Profile
+lazy from planc.cli.arguments import backend_name
+lazy from planc.config import Config
+lazy from planc.config.schema import Gates, Profile
 
 
 def choose(config: Config, name: str | None) -> Profile | None:
@@ -31,8 +26,6 @@ def gates_of(config: Config, profile: Profile | None) -> Gates:
 
 def complete(options: argparse.Namespace, config: Config, profile: Profile | None) -> None:
     """Fill in the options that were not given, from the profile or else from the defaults."""
-    from planc.cli.arguments import backend_name
-
     gates = gates_of(config, profile)
     profile_defaults = {} if profile is None else {
         "on": profile.backend and backend_name(profile.backend),

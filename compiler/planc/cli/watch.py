@@ -1,7 +1,5 @@
 """The loop of `planc run --watch`, which reruns the scenarios that each edit changes."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Sequence
 from importlib import import_module

@@ -5,16 +5,11 @@ pyproject.toml or .git. planc.yaml can override directories and backends, and de
 gates.
 """
 
-from __future__ import annotations
-
 import os
+lazy from collections.abc import Mapping, Sequence
+lazy from typing import Any
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-    from typing import Any
-
-    from planc.config.schema import Gates, Profile
+lazy from planc.config.schema import Gates, Profile, RunSettings
 
 CONFIG = "planc.yaml"
 CONFIGS = (CONFIG, "planc.yml")
@@ -68,15 +63,11 @@ class Config:
 
     @property
     def profiles(self) -> Mapping[str, Profile]:
-        from planc.config.schema import RunSettings
-
         return RunSettings.model_validate(self.running).profiles
 
     @property
     def gates(self) -> Gates:
         """The default gates of every run. A profile can override each one."""
-        from planc.config.schema import RunSettings
-
         return RunSettings.model_validate(self.running).gates
 
     @property

@@ -3,16 +3,13 @@
 Importing the libraries that validate takes several times as long as checking an unchanged plan.
 """
 
-from __future__ import annotations
-
 import json
 import os
+lazy from contextlib import suppress
+lazy from typing import Any
 
 from planc_host.cache_files import ProjectCache
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from typing import Any
+lazy from planc.config.validation import read
 
 _ENTRY = "config"
 _VALIDATION_MODULES = ("__init__.py", "validation.py", "schema.py", "percentage_type.py")
@@ -24,10 +21,6 @@ def validated_settings(root: str | os.PathLike[str], text: str) -> dict[str, Any
     cache, key = ProjectCache(root), (text, _validation_fingerprint())
     if (cached := cache.read(_ENTRY, key)) is not None:
         return dict(json.loads(cached))
-    from contextlib import suppress
-
-    from planc.config.validation import read
-
     settings = read(text)
     # Backend options can be YAML dates, which JSON cannot represent.
     with suppress(TypeError):

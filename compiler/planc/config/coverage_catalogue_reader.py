@@ -5,14 +5,14 @@ A catalogue is a list of IDs, or has any number of sections that map IDs to desc
 `rows:`. IDs are strings, so `4.10` is not a number.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+
+lazy import yaml
 
 from planc_host.text_files import decode_text
 
@@ -24,8 +24,6 @@ def rows_in(text: str) -> dict[str, str]:
 
     Raise yaml.YAMLError if the text is not YAML.
     """
-    import yaml
-
     found: dict[str, str] = {}
     for row, description in _rows(yaml.load(text, Loader=yaml.BaseLoader), inside=True):
         found[row] = found.get(row) or description
@@ -44,8 +42,6 @@ def read_catalogue(root: str | os.PathLike[str], file: str | None) -> Catalogue 
     """Read the catalogue that planc.yaml names. Return None if it is unset or unreadable."""
     if file is None:
         return None
-    import yaml
-
     try:
         text = decode_text(Path(root, file).read_bytes())
         rows = rows_in(text)

@@ -4,17 +4,19 @@ Each setting has a dotted name, such as `gates.success-rate` or `profiles.ci.rep
 line number.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+lazy import yaml
+
 from planc.config import config_path
 from planc_host.text_files import decode_text
 from planc_vocabulary.spellings import Place, preferred
+lazy from planc.config.schema import File
+lazy from planc.config.validation import key_lines
 
 
 @dataclass(frozen=True)
@@ -27,14 +29,9 @@ class FlatConfig:
 
 def flatten_config(root: str | os.PathLike[str]) -> FlatConfig:
     """Flatten a planc.yaml that `load_config` has validated. A missing file has no settings."""
-    from planc.config.schema import File
-    from planc.config.validation import key_lines
-
     path = config_path(root)
     if not os.path.isfile(path):
         return FlatConfig()
-    import yaml
-
     text = decode_text(Path(path).read_bytes())
     node, data = yaml.compose(text, Loader=yaml.SafeLoader), yaml.safe_load(text)
     if node is None or data is None:

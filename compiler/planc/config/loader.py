@@ -10,6 +10,7 @@ lazy from typing import Any
 
 from planc.config import CONFIG, PLAIN, Config, ConfigError, config_path
 from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
+lazy from planc.config.cache import validated_settings
 
 MAX_CONFIG_BYTES = 1024 * 1024
 """The size limit of planc.yaml."""
@@ -34,8 +35,6 @@ def load_config(root: str | os.PathLike[str]) -> Config:
         raise ConfigError(f"{CONFIG}:{error.line}: the file {error}; {SAVE_AS_UTF8}") from None
     except OSError as error:
         raise ConfigError(f"{CONFIG} cannot be read: {error}") from error
-    from planc.config.cache import validated_settings
-
     return _from_settings(validated_settings(root, text))
 
 

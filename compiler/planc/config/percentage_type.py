@@ -1,7 +1,5 @@
 """Percentage type for planc.yaml, such as `99.5%`. As in plans, the unit is required."""
 
-from __future__ import annotations
-
 import re
 from typing import Annotated, Any
 

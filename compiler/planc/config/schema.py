@@ -1,7 +1,5 @@
 """Pydantic schema of planc.yaml: project settings, run profiles and pass/fail thresholds."""
 
-from __future__ import annotations
-
 import posixpath
 from typing import Annotated, Any, Literal
 
@@ -10,6 +8,7 @@ from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Fie
 from planc.config.percentage_type import Share, parse_share
 from planc_vocabulary import limits, run_budget
 from planc_vocabulary.severities import SEVERITIES
+lazy from planc_vocabulary.compose_files import HOST_ACCESSES
 
 
 def _hyphens(name: str) -> str:
@@ -59,8 +58,6 @@ def _severity(text: str) -> str:
 
 
 def _host_access(text: str) -> str:
-    from planc_vocabulary.compose_files import HOST_ACCESSES
-
     if text not in HOST_ACCESSES:
         raise ValueError(f"must be one of {', '.join(HOST_ACCESSES)}")
     return text

@@ -1,7 +1,5 @@
 """Parser and validator for planc.yaml, which reports each error with its line and a fix."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections import Counter
@@ -23,7 +21,7 @@ from planc.config.schema import (
     Profile,
     RunSettings,
 )
-from planc.diagnostics.spelling import did_you_mean
+lazy from planc.diagnostics.spelling import did_you_mean
 
 Path = tuple[str | int, ...]
 

@@ -1,8 +1,8 @@
 """Compiler diagnostics: data types, codes and output formats."""
 
-from planc.diagnostics.codes import Code, all_codes, find_code
 from planc.diagnostics.diagnostic import Diagnostic, Diagnostics, Edit, Related, Severity
-from planc.diagnostics.spelling import did_you_mean, nearest
+lazy from planc.diagnostics.codes import Code, all_codes, find_code
+lazy from planc.diagnostics.spelling import did_you_mean, nearest
 
 __all__ = [
     "Code",

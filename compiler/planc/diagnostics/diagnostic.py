@@ -4,8 +4,6 @@
 identity of a diagnostic. Its name, title and explanation are in `diagnostics.codes`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from enum import IntEnum

@@ -5,8 +5,6 @@ adjacent letters as one edit, because that is a common typo. Hyphenated words al
 parts are reordered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from planc_vocabulary.common_prefix import common_prefix_length

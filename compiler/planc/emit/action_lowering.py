@@ -2,14 +2,11 @@
 runtime API calls.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc import model as m
 from planc.emit.call_lowering import condition as observed
 from planc.emit.call_lowering import in_action, marked, python
-from planc.emit.cross_service_lowering import agrees, appears
 from planc.emit.expression_lowering import Expressions, is_expression
 from planc.emit.python_names import Names, identifier
 from planc.emit.python_tree import (
@@ -32,6 +29,7 @@ from planc.emit.python_tree import (
 from planc.emit.source_line_comments import SourceMarks
 from planc.model.blocks import definitions
 from planc.vocabulary import FAULTS
+lazy from planc.emit.cross_service_lowering import agrees, appears
 
 
 class Actions:

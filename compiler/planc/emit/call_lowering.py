@@ -1,7 +1,5 @@
 """Code generation that turns a plan's requests, commands and probes into runtime API calls."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.emit.expression_lowering import Expressions
 from planc.emit.python_tree import (

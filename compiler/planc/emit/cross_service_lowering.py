@@ -1,7 +1,5 @@
 """Code generation that turns invariants across services into runtime API calls."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.emit.call_lowering import in_action
 from planc.emit.expression_lowering import Expressions

@@ -1,7 +1,5 @@
 """Code generation that turns a plan's declarations into Python assignments."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Mapping, Sequence
 
@@ -9,7 +7,6 @@ from planc import model as m
 from planc.emit.action_lowering import Actions
 from planc.emit.call_lowering import dialogue_step, headers, request, step
 from planc.emit.expression_lowering import Expressions
-from planc.emit.flow_lowering import flow
 from planc.emit.python_tree import (
     Argument,
     Call,
@@ -29,6 +26,7 @@ from planc.emit.unit_literals import literal
 from planc.model.changes import is_choice, makes_unique_value
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_vocabulary.operation_semantics import infer_from_names
+lazy from planc.emit.flow_lowering import flow
 
 Pairs = tuple[tuple[str, m.Expression], ...]
 Assigned = (

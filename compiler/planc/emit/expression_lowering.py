@@ -1,7 +1,5 @@
 """Code generation that turns a plan's expressions into Python expressions."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.expressions.constant_folding import fold
 from planc.emit.python_names import Names

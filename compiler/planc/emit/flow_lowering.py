@@ -1,7 +1,5 @@
 """Code generation that turns the statements of a flow into the steps that a client runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

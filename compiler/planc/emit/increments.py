@@ -1,7 +1,5 @@
 """Emitter of code in pieces that share one namespace, for the statements of a held cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from planc import model as m

@@ -5,8 +5,6 @@ format` would choose. All non-printable characters are escaped, so a bidirection
 or a NUL is visible in the module.
 """
 
-from __future__ import annotations
-
 import math
 import re
 

@@ -2,20 +2,16 @@
 is allowed.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cache
 from importlib import resources
-from typing import TYPE_CHECKING
+
+lazy from jinja2 import Environment, StrictUndefined, Template
 
 from planc import model as m
 from planc.emit.module_template_data import LibraryPathOf, ModuleView, view, view_library
 from planc.emit.syntax_allowlist import require_allowed
 from planc_vocabulary.module_header import TOOL_DIRECTIVES
-
-if TYPE_CHECKING:
-    from jinja2 import Template
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,8 +45,6 @@ def _render(view: ModuleView) -> str:
 
 @cache
 def _template() -> Template:
-    from jinja2 import Environment, StrictUndefined
-
     text = resources.files("planc.emit").joinpath("templates/module.py.jinja").read_text("utf-8")
     environment = Environment(
         trim_blocks=True,

@@ -3,8 +3,6 @@
 The engine runs a step many times, so each one is a function of the block's names that it uses.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.emit.action_lowering import Actions, expectation
 from planc.emit.call_lowering import in_action, marked

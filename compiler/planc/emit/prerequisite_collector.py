@@ -1,7 +1,5 @@
 """Collector of the fault targets, user code and variables that are checked before a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from planc import model as m

@@ -6,8 +6,6 @@ length: a call that is split at 88 columns stays split at 100. If no bracket can
 as in a long comparison of names, the statement is marked `# fmt: skip`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc.emit.python_tree import (

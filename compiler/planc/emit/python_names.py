@@ -5,8 +5,6 @@ the module's own names, and the prefixes that pytest collects: a fault named `te
 become a test.
 """
 
-from __future__ import annotations
-
 import builtins
 import keyword
 import re

@@ -5,8 +5,6 @@ text, so the emitter, and never a plan, determines what is printed. Each node co
 single-line form, `flat`, on construction, because all of its ancestors need it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from planc.emit import literals

@@ -1,7 +1,5 @@
 """Code generation that turns a scenario's statements into the body of a pytest function."""
 
-from __future__ import annotations
-
 import re
 
 from planc import model as m
@@ -10,7 +8,6 @@ from planc.emit.call_lowering import condition as observed
 from planc.emit.call_lowering import in_scenario, marked
 from planc.emit.declaration_lowering import Declarations
 from planc.emit.expression_lowering import Expressions
-from planc.emit.overlap_lowering import explore_together
 from planc.emit.pretty_printer import INDENT, Statement, lay_out, spread
 from planc.emit.python_names import Names, identifier
 from planc.emit.python_tree import (
@@ -31,6 +28,7 @@ from planc.emit.unit_literals import unit_of
 from planc.model.blocks import definitions, places_of
 from planc.model.changes import is_fetched, reads_system
 from planc.model.titled_parts import sections
+lazy from planc.emit.overlap_lowering import explore_together
 
 
 class ScenarioBodyWriter:

@@ -3,8 +3,6 @@
 The emitter numbers the lines. `quote_lines` replaces the numbers in a module that people keep.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 

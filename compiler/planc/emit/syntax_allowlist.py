@@ -5,8 +5,6 @@ the literal printer, so no text of a plan can become code. This allowlist is the
 every module is checked against it before it is written.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Deterministic conversion of Unicode text to fragments of Python identifiers."""
 
-from __future__ import annotations
-
 import unicodedata
 from hashlib import sha256
 

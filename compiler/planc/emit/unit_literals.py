@@ -2,8 +2,6 @@
 columns.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from planc import model as m

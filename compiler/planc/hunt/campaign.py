@@ -2,8 +2,6 @@
 them fail, and writes the reports.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Sequence
 from contextlib import ExitStack, closing, suppress
@@ -37,6 +35,7 @@ from planc.project.project import Project
 from planc_host.atomic_files import write_atomically
 from planc_host.platform_support import with_backend
 from planc_host.written_files.changes import discard_listed
+lazy from planc.hunt.trials.dask_executor import DaskTrialExecutor
 
 DEFAULT_SECONDS = 600.0
 """The duration of a hunt that has neither a time limit nor a schedule limit."""
@@ -159,8 +158,6 @@ class Hunt:
             executor: TrialExecutor = local
             threads = local.threads
             if request.dask_address is not None:
-                from planc.hunt.trials.dask_executor import DaskTrialExecutor
-
                 remote = DaskTrialExecutor(self._project, request.dask_address, request.backend)
                 executor = stack.enter_context(closing(remote))
                 threads = remote.threads

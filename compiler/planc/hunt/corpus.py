@@ -3,8 +3,6 @@
 Each hunt adds one file, so the corpora of two hosts are merged by copying files.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Which trials the earlier hunts of a corpus have passed, so that the next one continues there."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Mapping

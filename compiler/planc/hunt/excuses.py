@@ -1,7 +1,5 @@
 """The reasons for which a run of a hunt may stay undecided without making the hunt inconclusive."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import Enum
 

@@ -4,8 +4,6 @@ A hunt that runs out of time passes if it has judged an incident. More time must
 hunt red without a failure, so only a run under tolerated faults has to be decided.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from enum import Enum, auto
 

@@ -2,8 +2,6 @@
 with only those as a finding, and measures how often that fails.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace

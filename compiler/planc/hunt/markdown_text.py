@@ -1,7 +1,5 @@
 """Escaping for `reports/hunt.md`, which people read both rendered and as plain text."""
 
-from __future__ import annotations
-
 import re
 
 from planc.tools.diff.render.markdown import code, plain

@@ -1,7 +1,5 @@
 """The opening lines of `planc hunt`, which state what it checks and injects, what not, and why."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 

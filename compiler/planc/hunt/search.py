@@ -3,8 +3,6 @@
 After the finding of `--first`, only confirmations and reductions go on.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
 from enum import Enum, auto

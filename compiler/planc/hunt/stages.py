@@ -1,7 +1,5 @@
 """The stages of a hunt as its threads see them, and the loop in which the threads share them."""
 
-from __future__ import annotations
-
 import math
 import threading
 from collections import Counter

@@ -2,8 +2,6 @@
 summary.
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter, deque
 from dataclasses import dataclass, field

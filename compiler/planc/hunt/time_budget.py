@@ -1,7 +1,5 @@
 """Limits on the duration and the number of schedules of `planc hunt`."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections import deque

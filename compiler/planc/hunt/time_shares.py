@@ -4,8 +4,6 @@ Each of the three could use up a short hunt by itself. A free thread therefore g
 that is furthest behind its share of the time. A stage without work leaves its share to the others.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable

@@ -4,8 +4,6 @@ The recorded plan has decided which recorded values a plan may have. Its load ge
 replay of the learner can bring a private value back.
 """
 
-from __future__ import annotations
-
 from copy import deepcopy
 from dataclasses import replace
 

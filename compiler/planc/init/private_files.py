@@ -1,7 +1,5 @@
 """The writing of files with secrets, which stay outside the project's repository."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Selection of the files that `planc init` adds to a project with a stack."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The update of a saved plan from a new recording, and the trial and the report of a load."""
 
-from __future__ import annotations
-
 import itertools
 import os
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Selection of the files that `planc init --system` writes for a bundled library."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

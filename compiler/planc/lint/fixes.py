@@ -4,8 +4,6 @@ source text.
 A fix that overlaps an accepted one is deferred to the next round, which lints the updated plan.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from planc.diagnostics import Diagnostic, Edit

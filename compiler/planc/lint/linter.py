@@ -1,7 +1,5 @@
 """Driver of the linter, which runs the selected rules and applies suppressions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Helpers for the unused-name rules: the names that a tree uses, and spans for deleting code."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from planc.lint.rule_inputs import File

@@ -5,8 +5,6 @@ point by name in planc.yaml (`lint: {plugins: [NAME]}`). No other package is imp
 that a plan names is imported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from importlib.metadata import EntryPoint, entry_points
 

@@ -1,7 +1,5 @@
 """Registry of lint rules, and the selection of rules for a run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import cache

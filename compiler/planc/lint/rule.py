@@ -5,8 +5,6 @@ documentation is next to the check: the module's docstring gives the rationale, 
 are examples that the tests run.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Static evaluation for lint rules: numbers, target nodes and structural equality."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

@@ -6,8 +6,6 @@ so both are ignored here. One that names an advisory of `planc hunt` only needs 
 Suppressed findings are never fixed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 

@@ -5,8 +5,6 @@ randomness or on the run (`pick`, `repeat every`, `when`, random times) has no t
 `certain`. Rules that need this information skip such statements.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cached_property

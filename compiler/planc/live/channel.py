@@ -1,7 +1,5 @@
 """The command's end of the channel to held clusters. See `planc_runtime.remote.tunnel`."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import socket

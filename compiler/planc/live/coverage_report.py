@@ -1,7 +1,5 @@
 """Report of the code coverage of clusters that stayed up, which have no verdicts to report."""
 
-from __future__ import annotations
-
 from contextlib import chdir
 from pathlib import Path
 

@@ -4,8 +4,6 @@ The kernel refuses a connection to a closed port without telling the port's owne
 only trace of the attempt, and it includes those of all other programs.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The handle of a held cluster, with its addresses and the execution of statements."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Execution of a pytest session whose held clusters are handed to a function."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import closing, suppress
 from dataclasses import replace

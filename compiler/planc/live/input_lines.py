@@ -1,7 +1,5 @@
 """Reader of standard input, which lets its caller follow a cluster while no line arrives."""
 
-from __future__ import annotations
-
 import errno
 import os
 import signal

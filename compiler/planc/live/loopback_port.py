@@ -1,7 +1,5 @@
 """A port on loopback that stands for a port of a node."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import sys

@@ -1,7 +1,5 @@
 """Compiler of typed statements, which it analyses as the next lines of a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The session of `planc up` and of the fixture, whose only scenario starts a plan's clusters."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager

@@ -4,8 +4,6 @@ A section defines the words that its heading lists, as `job, restart` does, and 
 the rows of its tables begin.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The pages of the manual and their sections. The site is built from the same files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

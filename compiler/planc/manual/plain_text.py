@@ -1,7 +1,5 @@
 """Sections of the manual for a terminal, where a link becomes an argument of `planc explain`."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Full-text search of the manual, with SQLite's FTS5, which stems words and ranks by BM25."""
 
-from __future__ import annotations
-
 import re
 import sqlite3
 from collections import defaultdict

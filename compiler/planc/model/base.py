@@ -5,10 +5,11 @@ therefore plain classes whose field types only the type checker verifies. pydant
 write a model as JSON or to validate JSON.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import Any, ClassVar, Self, dataclass_transform
+from typing import Any, ClassVar, Self, dataclass_transform, get_origin
+lazy from dataclasses import dataclass
+
+lazy from pydantic import TypeAdapter
 
 from planc.source.span import Span
 
@@ -79,7 +80,7 @@ def fields(kind: type[Part]) -> tuple[tuple[str, Any], ...]:
         result: dict[str, Any] = {}
         for base in reversed(kind.__mro__):
             for name, annotation in getattr(base, "__annotations__", {}).items():
-                if not annotation.startswith("ClassVar"):
+                if get_origin(annotation) is not ClassVar:
                     result[name] = base.__dict__.get(name, result.get(name, _MISSING))
         _FIELDS[kind] = tuple(result.items())
     return _FIELDS[kind]
@@ -100,10 +101,6 @@ def walk(part: Any) -> Iterator[Part]:
 def _adapter(kind: type[Part]) -> Any:
     """Return a pydantic adapter, after turning all node classes into dataclasses for it."""
     if kind not in _ADAPTERS:
-        from dataclasses import dataclass
-
-        from pydantic import TypeAdapter
-
         for each in _NODE_CLASSES:
             if "__dataclass_fields__" not in each.__dict__:
                 dataclass(init=False, repr=False, eq=False, kw_only=True)(each)

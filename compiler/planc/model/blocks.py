@@ -1,7 +1,5 @@
 """Queries about the blocks of statements: what they contain, define and require of their place."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import islice
 from typing import Any

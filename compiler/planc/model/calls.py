@@ -2,8 +2,6 @@
 calls.
 """
 
-from __future__ import annotations
-
 from typing import Literal
 
 from planc.model.base import Item

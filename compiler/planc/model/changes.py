@@ -1,7 +1,5 @@
 """Queries about whether an expression can have another value each time that it is evaluated."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.vocabulary.functions import FUNCTIONS
 from planc_vocabulary.port_selection import ADDRESS_FIELDS

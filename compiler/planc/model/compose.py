@@ -1,7 +1,5 @@
 """Semantic model classes for a service that a Compose file defines."""
 
-from __future__ import annotations
-
 from planc.model.base import Item, Part
 
 

@@ -1,7 +1,5 @@
 """Semantic model classes for invariants across services: `appears` and `agrees with`."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from planc.model.base import Item

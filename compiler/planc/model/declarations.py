@@ -5,8 +5,6 @@ A declaration is identified by its `key`, "path#name", where the path is that of
 All numbers are in SI units.
 """
 
-from __future__ import annotations
-
 from typing import Literal
 
 from planc.model.base import Item, walk

@@ -5,8 +5,6 @@ Durations are in seconds, percentages in 0..1, sizes in bytes, rates per second 
 bits per second.
 """
 
-from __future__ import annotations
-
 from typing import Literal
 
 from planc.model.base import Item

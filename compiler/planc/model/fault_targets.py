@@ -1,7 +1,5 @@
 """The nodes on which the faults of a scenario can act, as far as the plan's text shows them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from planc.model.expressions import Apply, Expression, NodeReference, Reference

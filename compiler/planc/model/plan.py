@@ -1,7 +1,5 @@
 """Top-level classes of the compiler's semantic model: plans, libraries and scenarios."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

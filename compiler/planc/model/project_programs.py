@@ -1,7 +1,5 @@
 """The question whether a service runs a program that comes from the project's own files."""
 
-from __future__ import annotations
-
 from planc.model.declarations import Service
 from planc.model.expressions import Apply
 from planc.model.walk import walk

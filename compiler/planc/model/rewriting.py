@@ -1,7 +1,5 @@
 """Copies of model nodes in which some descendants are replaced."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from planc.model.base import Part

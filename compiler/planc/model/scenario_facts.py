@@ -1,7 +1,5 @@
 """Collector of the facts of a scenario, including those of the named faults that it uses."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Iterator

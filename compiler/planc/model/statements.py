@@ -2,8 +2,6 @@
 assertions.
 """
 
-from __future__ import annotations
-
 from typing import Literal
 
 from planc.model.base import Item, Markable, walk

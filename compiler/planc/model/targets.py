@@ -1,7 +1,5 @@
 """Semantic model classes for the pods of a cluster and the release that deploys them."""
 
-from __future__ import annotations
-
 from planc.model.base import Item
 from planc.model.expressions import Expression
 

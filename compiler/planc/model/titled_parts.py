@@ -5,8 +5,6 @@ scenario, and most tools need not know of parts. The variables of one body must 
 If a part defines a name that the scenario has elsewhere, that name gets primes, as in `reply'`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import groupby
 from typing import Any

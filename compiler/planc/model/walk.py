@@ -1,7 +1,5 @@
 """Functions that traverse the nodes of a plan's semantic model."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The executor of `planc mutate`, which all three kinds of defect use."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager

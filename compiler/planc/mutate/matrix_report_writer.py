@@ -1,7 +1,5 @@
 """Shared writer of the mutation testing reports matrix.json, matrix.md and junit.xml."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path

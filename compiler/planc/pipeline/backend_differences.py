@@ -1,7 +1,5 @@
 """Notes on the parts of a plan that behave differently on `docker` than on `local`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Build driver that reads, parses and analyses plan files and generates their Python modules."""
 
-from __future__ import annotations
-
 import posixpath
 from functools import partial
 from pathlib import Path
@@ -12,13 +10,18 @@ from planc.cache import Cache, CacheEntry, Inputs
 from planc.config import CONFIGS, Config
 from planc.diagnostics import Diagnostic, Severity
 from planc.model import Library, Plan
-from planc.pipeline.cache_codec import row_of
 from planc.pipeline.module_paths import output_path
 from planc.source import MAX_BYTES, SourceFile, load
 from planc.source.load import decode
 from planc.syntax import parse
 from planc.syntax.nodes import File
 from planc_host.bundled_libraries import is_bundled
+lazy from planc.advice import advise
+lazy from planc.emit.module_renderer import emit, emit_library
+lazy from planc.emit.python_names import name_all
+lazy from planc.emit.source_line_comments import quote_lines
+lazy from planc.pipeline.cache_codec import row_of
+lazy from planc.pipeline.scenario_index import index
 
 
 class Build:
@@ -56,8 +59,6 @@ class Build:
         found = tuple(each for each in self.project.problems.all() if file.is_affected_by(each))
         if all(each.severity is not Severity.ERROR for each in found):
             return list(found)
-        from planc.advice import advise
-
         if found not in self._advised:
             self._advised[found] = advise(self.analyzer, found, has_deadline=has_deadline)
         return self._advised[found]
@@ -98,26 +99,16 @@ class Build:
         """Return the index of a valid plan, and its module if `modules` is true."""
         if isinstance(plan, Library):
             return {"module": self.library_module(plan)} if modules else {}
-        from planc.pipeline.scenario_index import index
-
         if not modules:
-            from planc.emit.python_names import name_all
-
             return {"index": index(plan, name_all(plan)[1])}
-        from planc.emit.module_renderer import emit
-
         module = emit(plan, partial(self.place, output_path(self.config, plan.path)))
         return {"module": self.quoted(module.text, plan.path), "index": index(plan, module.tests)}
 
     def library_module(self, library: Library) -> str:
-        from planc.emit.module_renderer import emit_library
-
         module_path = output_path(self.config, library.path, library=True)
         return self.quoted(emit_library(library, partial(self.place, module_path)), library.path)
 
     def quoted(self, module: str, path: str) -> str:
-        from planc.emit.source_line_comments import quote_lines
-
         return quote_lines(module, self.source(path).text)
 
     def place(self, module: str, library: str) -> str:

@@ -1,7 +1,5 @@
 """Generator of the modules of the bundled libraries, which `make renew` runs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from planc.config import Config

@@ -1,7 +1,5 @@
 """JSON encoding of diagnostics for the compilation cache."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc.diagnostics import Diagnostic, Edit, Related, Severity

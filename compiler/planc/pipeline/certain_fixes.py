@@ -1,7 +1,5 @@
 """Drivers of advice for text in memory: `planc check --fix`, and the errors of `planc fmt`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc.diagnostics import Diagnostic

@@ -1,26 +1,21 @@
 """Entry points of the compiler: `check`, `compile` and `models`."""
 
-from __future__ import annotations
-
 import os
+lazy from collections.abc import Iterable, Sequence
 
 from planc.cache import Cache, Inputs
 from planc.config import find_root
 from planc.config.loader import load_config
 from planc.pipeline.plan_discovery import find_plans
 from planc.pipeline.result import PlanResult, Result
+lazy from planc.config import Config
+lazy from planc.diagnostics import Diagnostic, Diagnostics
+lazy from planc.model import Plan
+lazy from planc.pipeline.backend_checks import check_backends
+lazy from planc.pipeline.build import Build
+lazy from planc.pipeline.project_diagnostics import HostProbe, clashes
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-
-    from planc.config import Config
-    from planc.diagnostics import Diagnostic, Diagnostics
-    from planc.model import Plan
-    from planc.pipeline.build import Build
-    from planc.pipeline.project_diagnostics import HostProbe
-
-    Paths = Iterable[str | os.PathLike[str]]
+type Paths = Iterable[str | os.PathLike[str]]
 
 
 def check(
@@ -93,8 +88,6 @@ class Compilation:
         results = [one(plan) for plan in plans]
         project_errors = [*path_errors, *_clashes(results)]
         if on:
-            from planc.pipeline.backend_checks import check_backends
-
             project_errors += check_backends(root, config, results, on, machine)
         return Result(root, config, results, project_errors, one if self._modules else None)
 
@@ -108,8 +101,6 @@ class Compilation:
 
 
 def _new_build(inputs: Inputs, plan_cache: Cache | None, config: Config) -> Build:
-    from planc.pipeline.build import Build
-
     return Build(inputs, plan_cache, config)
 
 
@@ -118,8 +109,6 @@ def _clashes(results: list[PlanResult]) -> Iterable[Diagnostic]:
     outputs = [result.output for result in results]
     if len(set(outputs)) == len(outputs):
         return []
-    from planc.pipeline.project_diagnostics import clashes
-
     return clashes(results)
 
 
@@ -127,8 +116,6 @@ def models(
     paths: Paths = (), *, root: str | os.PathLike[str] | None = None
 ) -> tuple[dict[str, Plan], Diagnostics]:
     """Return the models of the valid plans, and the diagnostics of all plans."""
-    from planc.diagnostics import Diagnostics
-
     paths = list(paths)
     root = os.path.abspath(root) if root is not None else find_root(paths[0] if paths else ".")
     config = load_config(root)

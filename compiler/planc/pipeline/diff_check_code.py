@@ -1,7 +1,5 @@
 """The part of the snapshots of `planc diff` that is about the code and the data of checks."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Collection, Iterable

@@ -4,8 +4,6 @@ A plan whose file and possible dependencies are identical in both versions canno
 meaning, so it is not parsed.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re
@@ -40,6 +38,7 @@ from planc.tools.diff.files.referenced_code_discovery import (
     program_references,
 )
 from planc.tools.diff.files.stack_files import COPIES_FILES, NAMES_CONTAINER_INPUT
+lazy from planc.config.flatten import flatten_config
 
 Progress = Callable[[int, int], None]
 """A callback that receives the number of plans read and the total."""
@@ -142,8 +141,6 @@ def _with_settings(found: Snapshot, root: str) -> Snapshot:
 
 def settings_of(root: str) -> Settings:
     """Return planc.yaml and its catalogue in comparable form."""
-    from planc.config.flatten import flatten_config
-
     flat = flatten_config(root)
     weaker = {name.removeprefix("weaker."): str(reason) for name, reason in flat.values.items()
               if name.startswith("weaker.")}  # fmt: skip

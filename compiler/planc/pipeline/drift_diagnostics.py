@@ -2,8 +2,6 @@
 deleted plan.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable
 from shlex import quote

@@ -3,8 +3,6 @@
 The module has no generated-code header and no references to its plan, so planc never overwrites it.
 """
 
-from __future__ import annotations
-
 import re
 
 from planc import model as m

@@ -4,19 +4,18 @@ All modules are first written to a scratch folder, and are moved only if every w
 signal waits for the end. Git ignores the folder that a kill leaves, and the next write removes it.
 """
 
-from __future__ import annotations
-
 import os
+lazy from collections.abc import Callable
+lazy from pathlib import Path
 
 from planc.pipeline.module_drift import Drift, drift
 from planc_vocabulary.module_header import generated_from
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from planc.diagnostics import Diagnostic
-    from planc.pipeline.result import Result
+lazy from planc.diagnostics import Diagnostic
+lazy from planc.pipeline.missing_planc_guard import with_guard
+lazy from planc.pipeline.project_diagnostics import not_generated, unwritable
+lazy from planc.pipeline.result import Result
+lazy from planc_host.deferred_stops import deferring_stops, is_stop_deferred
+lazy from planc_host.temporary_folders import scratch_folder
 
 
 class OutputError(Exception):
@@ -41,16 +40,10 @@ def write(result: Result, *, upgrades: bool = False) -> list[Drift]:
         if each.kind == "stale" and generated_from(os.path.join(root, each.path)) is None
     ]
     if handwritten:
-        from planc.pipeline.project_diagnostics import not_generated
-
         raise OutputError([not_generated(each.path, each.plan) for each in handwritten])
     if drifts or upgrades:
-        from planc.pipeline.missing_planc_guard import with_guard
-
         drifts = with_guard(result, drifts)
     if drifts:
-        from planc_host.deferred_stops import deferring_stops, is_stop_deferred
-
         with deferring_stops():
             _Transaction(root, result.config.generated).put(drifts)
             if is_stop_deferred():
@@ -67,10 +60,6 @@ class _Transaction:
         self.folders: list[str] = []
 
     def put(self, drifts: list[Drift]) -> None:
-        from pathlib import Path
-
-        from planc_host.temporary_folders import scratch_folder
-
         done: list[Drift] = []
         current = drifts[0].path
         try:
@@ -87,8 +76,6 @@ class _Transaction:
                     done.append(each)
         except OSError as error:
             self._undo(done)
-            from planc.pipeline.project_diagnostics import unwritable
-
             reason = error.strerror or type(error).__name__
             raise OutputError([unwritable(current, reason)]) from error
 

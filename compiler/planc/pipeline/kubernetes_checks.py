@@ -1,7 +1,5 @@
 """Static checks for what the `kubernetes` backend cannot run, apart from missing capabilities."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from planc import model as m

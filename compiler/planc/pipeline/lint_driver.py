@@ -4,8 +4,6 @@ Fixes are applied in memory, in rounds. A round that introduces an error is disc
 writes each file once, after the last round.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import partial

@@ -4,17 +4,12 @@ A conftest.py does that. If the project has its own one there, each module skips
 Neither is a drift: modules that were committed without them are still up to date.
 """
 
-from __future__ import annotations
-
 import os
 from importlib import resources
-from typing import TYPE_CHECKING
 
 from planc.pipeline.module_drift import Drift
 from planc_vocabulary.module_header import TOOL_DIRECTIVES, read_module, with_skip
-
-if TYPE_CHECKING:
-    from planc.pipeline.result import Result
+lazy from planc.pipeline.result import Result
 
 
 def guard_text() -> str:

@@ -1,19 +1,14 @@
 """Detection of the generated modules that are missing, stale or orphaned."""
 
-from __future__ import annotations
-
 import os
+lazy import difflib
+lazy from collections.abc import Iterator
 
 from planc.pipeline.module_paths import output_path
 from planc_host.system_calls.paths import relative_path
 from planc_vocabulary.module_header import generated_from, read_module, without_skip
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from planc.config import Config
-    from planc.pipeline.result import PlanResult, Result
+lazy from planc.config import Config
+lazy from planc.pipeline.result import PlanResult, Result
 
 
 class Drift:
@@ -72,8 +67,6 @@ def _is_module_of(root: str, config: Config, plan: str, path: str) -> bool:
 
 def diff(drifts: list[Drift]) -> str:
     """Return a unified diff from the modules on disk to the expected ones."""
-    import difflib
-
     found: list[str] = []
     for each in drifts:
         old, new = each.old.splitlines(keepends=True), each.new.splitlines(keepends=True)

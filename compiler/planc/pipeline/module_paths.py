@@ -1,10 +1,9 @@
 """The path of the module that is generated for a plan or a library."""
 
-from __future__ import annotations
+lazy from unicodedata import normalize
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from planc.config import Config
+lazy from planc.config import Config
+lazy from planc.emit.unicode_identifiers import is_identifier_character, short_hash
 
 _RESERVED_MODULES = frozenset({"__init__", "__main__", "conftest"})
 """Module names that are special to Python or pytest."""
@@ -34,10 +33,6 @@ def _stem(name: str) -> str:
 
 
 def _unicode_stem(name: str) -> str:
-    from unicodedata import normalize
-
-    from planc.emit.unicode_identifiers import is_identifier_character, short_hash
-
     letters = "".join(
         each if is_identifier_character(each) else "_" for each in normalize("NFKC", name)
     )

@@ -1,17 +1,12 @@
 """Discovery of plan files under the paths that a user gives."""
 
-from __future__ import annotations
-
 import os
+lazy from collections.abc import Iterator, Sequence
 
 from planc_host.system_calls.paths import leaves_folder, relative_path
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from planc.config import Config
-    from planc.diagnostics import Diagnostic
+lazy from planc.config import Config
+lazy from planc.diagnostics import Diagnostic
+lazy from planc.pipeline.project_diagnostics import outside_project
 
 SUFFIX = ".plan"
 _VIRTUALENV_MARKER = "pyvenv.cfg"
@@ -61,6 +56,4 @@ def plans_below(folder: str | os.PathLike[str]) -> Iterator[str]:
 
 
 def _outside(path: str) -> Diagnostic:
-    from planc.pipeline.project_diagnostics import outside_project
-
     return outside_project(path)

@@ -4,8 +4,6 @@
 results depend on the host, so they are never cached.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections.abc import Iterable, Iterator
@@ -30,6 +28,8 @@ from planc_vocabulary.limits import LOCAL_NODES
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.protocols import get_protocol
 from planc_vocabulary.rolled_back import FLUSH
+lazy from planc_formats.env_files import valid_assignments
+lazy from planc_host.project_environment import search_path
 
 _RUNTIME_PLACEHOLDER = "\U000f0000"
 """The placeholder for a value in a command that is known only at run time."""
@@ -253,8 +253,6 @@ class Prerequisites:
 
     def _sets(self, service: m.Service, variable: str) -> bool:
         for path in service.env_files:
-            from planc_formats.env_files import valid_assignments
-
             if any(each.name == variable for each in valid_assignments(self.root / path)):
                 return True
         return variable in dict(service.env)
@@ -320,8 +318,6 @@ class Prerequisites:
                     fix = 'run it in the project: cwd "{project}"'
                 yield command.span, message, fix
         elif not any(self._sets(service, "PATH") for service in services):
-            from planc_host.project_environment import search_path
-
             found = (_locate(need, (self.root / s.folder, self.root)) for need, s in needs)
             binary_dirs = [str(each.parent) for each in found if each is not None]
             folders = (self.root, *(each for s in services for each in self._working_folders(s)))

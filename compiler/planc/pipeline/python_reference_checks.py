@@ -2,8 +2,6 @@
 modules.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass

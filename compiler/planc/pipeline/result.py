@@ -1,18 +1,14 @@
 """Result types of a compilation: diagnostics, modules and the scenario index."""
 
-from __future__ import annotations
+lazy from collections.abc import Callable, Iterable
+lazy from typing import Any
 
 from planc.pipeline.module_paths import output_path
 from planc_host.bundled_libraries import is_bundled
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
-    from typing import Any
-
-    from planc.cache import CacheEntry
-    from planc.config import Config
-    from planc.diagnostics import Diagnostic, Diagnostics
+lazy from planc.cache import CacheEntry
+lazy from planc.config import Config
+lazy from planc.diagnostics import Diagnostic, Diagnostics
+lazy from planc.pipeline.cache_codec import diagnostic_from
 
 
 class PlanResult:
@@ -58,8 +54,6 @@ class PlanResult:
         return list(self.value["uses"])
 
     def diagnostics(self) -> list[Diagnostic]:
-        from planc.pipeline.cache_codec import diagnostic_from
-
         return [] if self.clean else [diagnostic_from(row) for row in self.value["diagnostics"]]
 
 
@@ -99,8 +93,6 @@ class Result:
     @property
     def diagnostics(self) -> Diagnostics:
         """The diagnostics of all files, sorted and without duplicates."""
-        from planc.diagnostics import Diagnostics
-
         # An error from `check --on` replaces the identical backend-independent warning.
         errors = {(each.span, each.message) for each in self._further}
         all_found = (each for plan in self.plans for each in plan.diagnostics())

@@ -1,7 +1,5 @@
 """Scenario index of a plan: JSON metadata that lets the runner and pytest list its tests."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterator
 from itertools import product

@@ -1,7 +1,5 @@
 """Static checks of what a scenario needs from pods, addresses and hooks on one backend."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from planc import model as m

@@ -6,30 +6,28 @@ cached in the project's `.planc` folder. A missing capability is always probed a
 user may just have fixed it.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import sys
 from collections.abc import Collection
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import subprocess
 
 from planc.cache import this_compiler
 from planc.errors import UsageError
 from planc_host.cache_files import ProjectCache
 from planc_host.network_mode_variable import VARIABLE
-from planc_host.optional_parts import DOCTOR, PORTABLE_DOCTOR
 from planc_host.platform_support import remedy, unsupported_reason
 from planc_host.system_calls.paths import text_or_empty
 from planc_host.system_calls.processes import user_id
-
-if TYPE_CHECKING:
-    from planc.pipeline.project_diagnostics import HostCapabilities as Here
+lazy from planc.pipeline.project_diagnostics import HostCapabilities as Here
 
 _ENTRY = "capabilities"
 _SETTINGS = (VARIABLE, "DOCKER_HOST", "DOCKER_CONTEXT")
 """The environment variables that affect the result."""
+DOCTOR = "planc_runtime.doctor.linux_report"
+PORTABLE_DOCTOR = "planc_runtime.doctor.portable_report"
 _PYTHON = (sys.executable, "-P", "-m")
 """Without -P, a file or folder of the project, such as docker/, would be imported as a package."""
 _OK_STATUSES = (0, 1)
@@ -51,8 +49,6 @@ def doctor_command(module: str, output_format: str, allow_remote: bool) -> list[
 
 def missing_on_engine(allow_remote: bool = False) -> dict[str, str]:
     """Return the capabilities that the container engine is known to lack, with the reasons."""
-    import subprocess
-
     command = doctor_command(PORTABLE_DOCTOR, "json", allow_remote)
     try:
         process = subprocess.run(command, capture_output=True, check=False)
@@ -78,13 +74,9 @@ class HostCapabilities:
         found = probe_result["backends"].get(backend)
         if found is None:
             return None
-        from planc.pipeline.project_diagnostics import HostCapabilities as Here
-
         return Here(found["rung"], found["missing"], tuple(found["remedies"]))
 
     def _probe(self) -> dict[str, Any]:
-        import subprocess
-
         command = [*_PYTHON, DOCTOR, "--format", "json"]
         process = subprocess.run(command, capture_output=True, text=True, check=False)
         # Python also exits with 1 after an exception, but then nothing was printed.

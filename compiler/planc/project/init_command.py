@@ -1,7 +1,5 @@
 """The command lines of `planc init` that its messages suggest."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 

@@ -1,18 +1,15 @@
 """Selection of the lint rules to run, from the command-line options and planc.yaml."""
 
-from __future__ import annotations
-
 from planc.errors import UsageError
 from planc.lint import Selection
 from planc.project.project import Project
+lazy from planc.lint.plugins import PluginError, load_plugin_rules
 
 
 def selection_of(
     project: Project, select: tuple[str, ...] = (), ignore: tuple[str, ...] = ()
 ) -> Selection:
     """Combine the command line with planc.yaml. `select` replaces the configured selection."""
-    from planc.lint.plugins import PluginError, load_plugin_rules
-
     settings = project.config.lint
     try:
         plugins = load_plugin_rules(settings.get("plugins", ()))

@@ -1,13 +1,12 @@
 """Resolution of path arguments to plan files, with suggestions for paths that do not exist."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from planc.errors import UsageError, suggestion
 from planc.pipeline.plan_discovery import SUFFIX as SUFFIX
 from planc.pipeline.plan_discovery import plans_below
+lazy from planc.diagnostics.spelling import nearest
 
 DEFAULT = "plans"
 MAX_CANDIDATES = 10_000
@@ -54,7 +53,5 @@ def _suggest_path(argument: str) -> str:
     if hint:
         return hint
     by_name = {Path(name).name: name for name in sorted(known)}
-    from planc.diagnostics.spelling import nearest
-
     found = nearest(Path(argument).name, by_name)
     return f"did you mean `{by_name[found]}`?" if found else ""

@@ -1,12 +1,11 @@
 """In-place rewriting of plan files, for `planc fmt` and the option `--fix`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from planc.errors import UsageError
 from planc.pipeline import Result
 from planc_host.atomic_files import write_source
+lazy from planc.pipeline.certain_fixes import fixed_texts
 
 
 def rewrite(path: Path, text: str) -> None:
@@ -19,8 +18,6 @@ def rewrite(path: Path, text: str) -> None:
 
 def fix_errors(result: Result) -> list[str]:
     """Apply the certain fixes to the checked files, and return the paths of those that changed."""
-    from planc.pipeline.certain_fixes import fixed_texts
-
     texts = fixed_texts(result.root, [plan.path for plan in result.plans])
     for path, text in texts.items():
         rewrite(Path(result.root, path), text)

@@ -2,23 +2,24 @@
 the generated test modules.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc.errors import UsageError, suggestion
 from planc_host.platform_support import runs_in_container
 from planc_host.system_calls.paths import leaves_folder, relative_path
 from planc_vocabulary.backend_choice import candidates, offered_backends
 from planc_vocabulary.failure_rates import rate_in
-
-if TYPE_CHECKING:
-    from planc.config import Config
-    from planc.pipeline import Drift, PlanResult, Result
-    from planc.tools.diff import Snapshot
+lazy from planc import pipeline
+lazy from planc.config import Config, ConfigError, find_root
+lazy from planc.config.loader import load_config
+lazy from planc.pipeline import Drift, PlanResult, Result
+lazy from planc.pipeline.diff_snapshots import snapshot
+lazy from planc.project.host_capabilities import HostCapabilities
+lazy from planc.project.plan_paths import plan_files
+lazy from planc.tools.diff import Snapshot
+lazy from planc_host.output_folders import plan_folder
 
 
 @dataclass(frozen=True)
@@ -152,9 +153,6 @@ class Project:
     @classmethod
     def find(cls, start: Path | None = None) -> Project:
         """Find the project at or above a folder. Raises UsageError if planc.yaml is invalid."""
-        from planc.config import ConfigError, find_root
-        from planc.config.loader import load_config
-
         root = find_root(start or ".")
         try:
             return cls(Path(root), load_config(root))
@@ -169,8 +167,6 @@ class Project:
 
     def files(self, paths: Sequence[str]) -> list[Path]:
         """Return the named plan files, or all plan files of the project."""
-        from planc.project.plan_paths import plan_files
-
         if paths:
             return plan_files(paths)
         return plan_files([relative_path(self.root / self.config.plans)])
@@ -185,26 +181,18 @@ class Project:
 
     def check(self, paths: Sequence[str], on: Sequence[str] = ()) -> Result:
         """Check the plans, and also whether the backends in `on` can run them on this host."""
-        from planc import pipeline
-
         machine = None
         # The programs and the kernel of this host say nothing about a container on an engine.
         if on and not any(map(runs_in_container, on)):
-            from planc.project.host_capabilities import HostCapabilities
-
             machine = HostCapabilities(self.root)
         return pipeline.check(self.files(paths), root=self.root, on=on, machine=machine)
 
     def generate(self, paths: Sequence[str]) -> Result:
         """Compile the plans without writing any module."""
-        from planc import pipeline
-
         return pipeline.compile(self.files(paths), root=self.root)
 
     def snapshot(self, paths: Sequence[str]) -> Snapshot:
         """Return the models of the plans, with the errors of those that have no model."""
-        from planc.pipeline.diff_snapshots import snapshot
-
         root = self.root.absolute()
         files = [relative_path(path.absolute(), root)
                  for path in self.files(paths)]  # fmt: skip
@@ -216,8 +204,6 @@ class Project:
 
 def write_modules(result: Result, *, upgrades: bool = False) -> list[Drift]:
     """Write the modules that have changed. A write error becomes a diagnostic of the result."""
-    from planc import pipeline
-
     try:
         return pipeline.write(result, upgrades=upgrades)
     except pipeline.OutputError as error:
@@ -276,6 +262,4 @@ def _system(services: Mapping[str, Sequence[str]]) -> str:
 
 def key_of(path: str) -> str:
     """Return a plan's key, which is its path without the first folder and the suffix."""
-    from planc_host.output_folders import plan_folder
-
     return plan_folder(path)

@@ -2,17 +2,15 @@
 scenarios that cover it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+
+lazy import yaml
 
 from planc.errors import UsageError
 from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
-
-if TYPE_CHECKING:
-    from planc.project.project import CompiledPlan, Project
+lazy from planc.config import coverage_catalogue_reader
+lazy from planc.project.project import CompiledPlan, Project
 
 
 @dataclass(frozen=True)
@@ -91,10 +89,6 @@ def read_catalogue(project: Project) -> dict[str, str] | None:
 
 def parse_catalogue(text: str, name: str) -> dict[str, str]:
     """Parse the text of a catalogue. Raises UsageError if it is invalid or has no rows."""
-    import yaml
-
-    from planc.config import coverage_catalogue_reader
-
     try:
         entries = coverage_catalogue_reader.rows_in(text)
     except yaml.YAMLError as error:

@@ -4,8 +4,6 @@ Errors in the file itself, such as its encoding, size or hidden characters, are 
 `problems`, because this layer cannot import `diagnostics`.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from dataclasses import dataclass
 from functools import cached_property

@@ -4,8 +4,6 @@ User errors never raise. A missing, oversized, binary or wrongly encoded file be
 with a problem, so that one command can report on many files.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Data type for a range of characters in a source file, with its line and column."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

@@ -1,7 +1,5 @@
 """Diagnostics for unbalanced braces, brackets and quotes."""
 
-from __future__ import annotations
-
 import re
 
 from planc.diagnostics.diagnostic import Diagnostic, Edit, Related

@@ -4,8 +4,6 @@ The lexer limits the nesting of blocks and brackets. This module limits nesting 
 such as `a + b + c`, `not not x`, `x.y.z` and `at 1s at 2s`. It must not recurse itself.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc.source.span import Span

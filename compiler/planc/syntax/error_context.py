@@ -2,8 +2,6 @@
 error messages.
 """
 
-from __future__ import annotations
-
 import re
 
 from planc.source.file import SourceFile

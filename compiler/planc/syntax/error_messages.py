@@ -5,8 +5,6 @@ The checks run in this order: unbalanced delimiters, the syntax of other languag
 misspelt or misplaced keywords. The fallback lists the expected tokens.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import replace

@@ -9,8 +9,6 @@ one placeholder token, recovery skips to that brace so that the block is still p
 are open at the end of a file or declaration are closed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Helpers that describe the expected tokens and the valid keywords in syntax error messages."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import cache
 

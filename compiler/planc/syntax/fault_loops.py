@@ -3,8 +3,6 @@
 Faults are no values at run time, so each pass becomes a block that names its fault.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.syntax import nodes as n

@@ -1,7 +1,5 @@
 """The meaning of `one by one` and `every`, which can follow any fault."""
 
-from __future__ import annotations
-
 from planc.syntax import nodes as n
 from planc.syntax.traversal import with_fields
 

@@ -4,8 +4,6 @@ The rules in `planc_grammar.foreign_syntax` are applied to an invalid line. The 
 only if the grammar accepts it in the same block, so a suggestion never has a syntax error.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ tokens, tracks the source range of each symbol, and exposes Lark's stacks to err
 stacks and callbacks are not a stable API of Lark, so pyproject.toml bounds its version.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import cache

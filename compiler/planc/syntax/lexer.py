@@ -5,8 +5,6 @@ that state accepts it, so `rate` and `client` remain valid names. It also decide
 a statement, which `{` opens a record, and where a string with nested interpolations ends.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

@@ -5,10 +5,9 @@ hundred classes takes longer than parsing a plan. This base class compiles only 
 only when the first instance is created.
 """
 
-from __future__ import annotations
-
+from annotationlib import Format, call_annotate_function, get_annotate_from_class_namespace
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, ClassVar, dataclass_transform
+from typing import TYPE_CHECKING, Any, ClassVar, dataclass_transform, get_origin
 
 from planc.source.span import Span
 
@@ -24,10 +23,12 @@ class NodeType(type):
     """Metaclass that derives slots, `__match_args__` and defaults from the annotations."""
 
     def __new__(mcs, name: str, bases: tuple[type, ...], namespace: dict[str, Any]) -> NodeType:
+        annotate = get_annotate_from_class_namespace(namespace)
+        annotations = call_annotate_function(annotate, Format.FORWARDREF) if annotate else {}
         own_fields = tuple(
             field_name
-            for field_name, kind in namespace.get("__annotations__", {}).items()
-            if not str(kind).startswith("ClassVar")
+            for field_name, kind in annotations.items()
+            if get_origin(kind) is not ClassVar
         )
         defaults = {
             field_name: namespace.pop(field_name)

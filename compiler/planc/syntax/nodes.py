@@ -4,8 +4,6 @@ Every node is immutable and carries its source span. Comments are stored separat
 `File.comments`, so that only the formatter has to handle them.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar, Literal
 
 from planc.source.file import SourceFile

@@ -5,8 +5,6 @@ rejects, and they count only if the parser accepts the result. A valid line ther
 and a valid file never loads this module.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 

@@ -1,8 +1,6 @@
 """Parser entry point: converts a source file to a syntax tree and its diagnostics."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, cast
+from typing import cast
 
 from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
@@ -11,11 +9,12 @@ from planc.syntax.lalr import MAX_ERRORS, LalrParser
 from planc.syntax.lexer import Lexer, MissingOpenBrace, TooDeep
 from planc.syntax.nodes import Declaration, File, Header, Node
 from planc.syntax.top_level_checks import check_order
+lazy from planc.syntax.depth_limit import check_depth
 lazy from planc.syntax.error_messages import explain
-
-if TYPE_CHECKING:
-    from planc.syntax.error_recovery import Recovery
-    from planc.syntax.standard_text import StandardText
+lazy from planc.syntax.error_recovery import Recovery
+lazy from planc.syntax.other_spellings import respell, standard_text
+lazy from planc.syntax.recovery_with_fix import parse_fixed_line
+lazy from planc.syntax.standard_text import StandardText
 
 
 class OtherSpellings(Exception):
@@ -91,8 +90,6 @@ class _Parse:
                 help="fix the first errors, or check that this file is a plan",
             )
         if lexer.long or self.builder.long_texts:
-            from planc.syntax.depth_limit import check_depth
-
             items = check_depth(items, self.builder)
         span = self.source.span(0, len(self.source.text))
         header = next((item for item in items if isinstance(item, Header)), None)
@@ -123,8 +120,6 @@ class _Parse:
             raise _TooManyErrors(parser.lexer.start)
         parser.lexer.undo_bracket()
         parser.reduce_defaults()
-        from planc.syntax.recovery_with_fix import parse_fixed_line
-
         diagnostic, line = explain(self.source, parser, kind)
         following = None
         if line.start not in self.fixed_lines:
@@ -141,8 +136,6 @@ class _Parse:
 
     def look_for_spellings(self, rejected: int) -> None:
         """Raise OtherSpellings if it helps. Only a line that has one is worth a further parse."""
-        from planc.syntax.other_spellings import respell, standard_text
-
         if respell(self.source, self.source.line_and_column(rejected)[0]):
             if standard := standard_text(self.source):
                 raise OtherSpellings(standard)
@@ -150,8 +143,6 @@ class _Parse:
 
     def resume(self, parser: LalrParser, kind: str) -> str:
         if self.recovery is None:
-            from planc.syntax.error_recovery import Recovery
-
             self.recovery = Recovery(self.builder.span)
         return self.recovery.resume(parser, kind)
 

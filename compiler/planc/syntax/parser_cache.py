@@ -9,8 +9,6 @@ the checkout, and loading a pickle can execute code. A file that is corrupt, or 
 could have written, is ignored. If the cache is not writable, each process builds its own parser.
 """
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 from functools import cache

@@ -7,8 +7,6 @@ syntax error, the tree is used only to find further errors.
 Without a fix, the parser continues with the next statement.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Suggested corrections for HTTP request paths written in the syntax of another tool."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Search for examples in the language reference that resemble an invalid line."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 

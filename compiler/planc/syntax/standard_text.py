@@ -4,8 +4,6 @@ The parser reads the standard text. Its tree and diagnostics are then moved to t
 so later stages need not know about other spellings. Both texts have the same line numbers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple, cast

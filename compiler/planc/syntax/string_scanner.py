@@ -4,8 +4,6 @@ A string ends on its line unless it is triple-quoted. `{` opens an interpolation
 nested strings. `{{` and `}}` are literal braces, and a backslash starts an escape sequence.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Lexer wrapper that records a plan's tokens for the formatter and the language server."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from planc.source.file import SourceFile

@@ -1,7 +1,5 @@
 """Checks that a plan file starts with exactly one header and has no calls outside a declaration."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc.diagnostics.diagnostic import Related

@@ -1,7 +1,5 @@
 """Traversal and non-destructive editing of syntax trees."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any
 

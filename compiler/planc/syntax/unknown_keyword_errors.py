@@ -1,7 +1,5 @@
 """Diagnostics for a line that starts with a misspelt or misplaced keyword."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Queries about the variables that a parsed statement defines and updates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from planc.syntax import nodes as n

@@ -3,8 +3,6 @@
 Keyword text comes from the grammar comments that also generate the language reference.
 """
 
-from __future__ import annotations
-
 import re
 from functools import cache
 

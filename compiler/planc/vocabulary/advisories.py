@@ -3,8 +3,6 @@
 Plans contain these names, so a name never changes, and no lint rule may have it.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

@@ -1,7 +1,5 @@
 """The incidents of `planc/incidents` that steer the load, so that each write meets their faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The kinds of data for which `planc init --nodes` writes a workload and checks."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_vocabulary.operation_verbs import READING_VERBS

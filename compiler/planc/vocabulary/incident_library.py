@@ -3,8 +3,6 @@
 Usage: `python -m planc.vocabulary.incident_library DIRECTORY` writes incidents.plan.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace

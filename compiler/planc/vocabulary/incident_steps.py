@@ -10,8 +10,6 @@ A failover takes 200 ms in one system and 10 s in another, so such a fault has n
 The loop is no `wait until`, because a cluster without a failover has not broken a promise.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from planc.vocabulary.incidents import IncidentFault, duration_text

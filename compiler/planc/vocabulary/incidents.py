@@ -3,8 +3,6 @@
 A hunt opens with these incidents, and the library `planc/incidents` is generated from some of them.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 

@@ -2,8 +2,6 @@
 methods.
 """
 
-from __future__ import annotations
-
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.protocols import PROTOCOLS
 from planc_vocabulary.severities import SEVERITIES as SEVERITIES

@@ -3,8 +3,6 @@
 Usage: `python -m planc.vocabulary.reference DIRECTORY` writes the page, docs/reference/limits.md.
 """
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -4,8 +4,6 @@ A leader hides what its follower has lost. These steps therefore let a minority 
 off all nodes that are up to date, except the victim. Of the rest, only it can win an election.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

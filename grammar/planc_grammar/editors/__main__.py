@@ -1,7 +1,5 @@
 """Command that regenerates the editor support files: `python -m planc_grammar.editors`."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 

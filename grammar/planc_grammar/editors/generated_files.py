@@ -2,8 +2,6 @@
 content.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import shutil

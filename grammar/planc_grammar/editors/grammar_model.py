@@ -2,13 +2,13 @@
 generated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 from typing import Any
+
+lazy from lark.load_grammar import GrammarBuilder
 
 from planc_grammar.grammar_source import grammar
 
@@ -101,8 +101,6 @@ def _is_text(token: Any) -> bool:
 
 @cache
 def _definitions() -> dict[str, Any]:
-    from lark.load_grammar import GrammarBuilder
-
     builder = GrammarBuilder(import_paths=[str(FOLDER)])
     path = FOLDER / "plan.lark"
     builder.load_grammar(grammar(), str(path))

@@ -5,8 +5,6 @@ highlighter has to guess, and the role tells it whether a keyword starts a line 
 middle of one.
 """
 
-from __future__ import annotations
-
 from functools import cache
 
 from planc_grammar.editors.grammar_model import (

@@ -4,8 +4,6 @@ It guesses whether a word is a keyword from its role, its position in the line a
 that follows it. A wrong guess affects only the colour.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from typing import Any

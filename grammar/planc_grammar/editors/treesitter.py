@@ -6,8 +6,6 @@ and where a unit starts. Strings have their own rules here, because editors high
 interpolations.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterable

@@ -27,8 +27,6 @@ conditions hold at a syntax error, and the first such entry is reported:
     vague         = true         # apply only if nothing in foreign_syntax.toml matches
 """
 
-from __future__ import annotations
-
 import re
 import tomllib
 from dataclasses import dataclass, field

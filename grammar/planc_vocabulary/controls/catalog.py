@@ -3,8 +3,6 @@
 Each has advice for a scenario that does not detect it.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 READS = frozenset({"read", "read_all", "contains"})

@@ -4,8 +4,6 @@ A scenario that detects `dropped-writes` may still miss a lost update, which nee
 once. `dropped-writes:when=overlap` tests that.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from planc_vocabulary.controls.catalog import CONTROLS, Control

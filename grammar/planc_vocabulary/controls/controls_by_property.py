@@ -5,8 +5,6 @@ A control is listed only if a system with that defect violates the property. `mo
 example, allows writes to be lost, so `dropped-writes` is not listed for it.
 """
 
-from __future__ import annotations
-
 from planc_vocabulary.multiplicities import NEVER
 
 _LINEARIZABILITY_CONTROLS = (

@@ -14,7 +14,8 @@ async def asks(url: str, word: str) -> str:
     if chromium is None:
         raise SkipTest("a browser is needed: apt-get install chromium")
     try:
-        from playwright.async_api import async_playwright
+        # Playwright is optional.
+        from playwright.async_api import async_playwright  # noqa: PLC0415
     except ImportError:
         raise SkipTest("Playwright is needed: pip install 'planc[systems]'") from None
     async with async_playwright() as playwright:

@@ -1,7 +1,5 @@
 """The type of a CSV column, which all its cells decide together."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Reader of CSV (RFC 4180), as spreadsheets save it and as people type it."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

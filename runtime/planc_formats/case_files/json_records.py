@@ -1,7 +1,5 @@
 """Reader of a JSON array of objects, or of JSON Lines, which keeps the line of each object."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

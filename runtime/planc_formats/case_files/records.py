@@ -1,7 +1,5 @@
 """The result, the error and the names of columns, which the readers of all formats share."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection
 from dataclasses import dataclass

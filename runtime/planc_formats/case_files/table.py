@@ -1,7 +1,5 @@
 """The table in a file of cases: its variables, and the values and marks of each row."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from itertools import islice

@@ -1,7 +1,5 @@
 """Loader that combines Compose files into one document: override files, `extends` and `include`."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

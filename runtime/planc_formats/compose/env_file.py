@@ -1,7 +1,5 @@
 """Parser of `.env` files and of the files that `env_file` names."""
 
-from __future__ import annotations
-
 import re
 
 from planc_formats.compose.interpolation import (

@@ -1,7 +1,5 @@
 """Choice of the files of a stack: those that a plan names, an override file, or COMPOSE_FILE."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple

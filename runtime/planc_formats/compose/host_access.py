@@ -6,8 +6,6 @@ compose:
   allow: [privileged, engine-socket]      # in planc.yaml
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Collection, Iterator, Mapping
 

@@ -1,7 +1,5 @@
 """List of the files and directories that a Compose service reads."""
 
-from __future__ import annotations
-
 import json
 from typing import NamedTuple
 

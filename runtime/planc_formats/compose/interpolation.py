@@ -1,7 +1,5 @@
 """Substitution of `$NAME` and `${NAME...}` in the values of Compose files and env files."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace

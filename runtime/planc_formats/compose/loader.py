@@ -1,7 +1,5 @@
 """Entry point of the reader, which turns Compose files into a validated `Stack`."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Collection, Mapping, Sequence

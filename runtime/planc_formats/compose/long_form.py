@@ -4,8 +4,6 @@ It runs on each file before the files are merged, so merging needs to know only 
 path keeps referring to the directory that it was written for.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

@@ -1,7 +1,5 @@
 """Merging of Compose documents and of extended services, in the long syntax."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Callable, Hashable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Names for the TCP ports of a Compose service."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Locations in Compose files, and the errors and warnings that refer to them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ Traefik asks the container engine for labels and addresses. planc withholds the 
 the engine does not know the test network, so requests go to the labelled services directly.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 

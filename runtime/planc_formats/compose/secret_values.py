@@ -1,7 +1,5 @@
 """Selection of the values of a stack that must not appear in reports."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

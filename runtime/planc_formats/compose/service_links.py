@@ -1,7 +1,5 @@
 """Inference of the services that each service of a Compose stack connects to."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -4,8 +4,6 @@ The result has the shape of `docker compose config --format json`, with duration
 sizes in bytes. Every key that is not in a table gets a warning.
 """
 
-from __future__ import annotations
-
 import difflib
 import re
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Data types for a stack that has been read from Compose files."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """Consistency checks of a stack, and warnings about settings that behave differently in planc."""
 
-from __future__ import annotations
-
 import difflib
 from collections.abc import Callable, Collection, Iterable, Iterator
 from graphlib import CycleError, TopologicalSorter

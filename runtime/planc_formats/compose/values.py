@@ -1,7 +1,5 @@
 """Converters from YAML nodes to the scalar types of the Compose specification."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from decimal import Decimal

@@ -5,8 +5,6 @@ scalars as YAML 1.1 (`no`, `22:22`) and accepts duplicate keys. ruamel.yaml has 
 but it rejects a tab after a key or a value, which Compose accepts.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -1,11 +1,20 @@
 """Lookup of the message types that an `Any` names, which need not be in the method's schema."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cache
 from typing import Any
+
+lazy from google.protobuf import (
+    any_pb2,
+    duration_pb2,
+    empty_pb2,
+    field_mask_pb2,
+    struct_pb2,
+    timestamp_pb2,
+    wrappers_pb2,
+)
+lazy from google.rpc import error_details_pb2, status_pb2  # type: ignore[import-untyped]
 
 from planc_formats.grpc.schema import Descriptor
 
@@ -42,17 +51,6 @@ class AnyTypes:
 
 @cache
 def _standard_types() -> dict[str, Descriptor]:
-    from google.protobuf import (
-        any_pb2,
-        duration_pb2,
-        empty_pb2,
-        field_mask_pb2,
-        struct_pb2,
-        timestamp_pb2,
-        wrappers_pb2,
-    )
-    from google.rpc import error_details_pb2, status_pb2  # type: ignore[import-untyped]
-
     modules = (
         any_pb2, duration_pb2, empty_pb2, field_mask_pb2, struct_pb2, timestamp_pb2, wrappers_pb2,
         error_details_pb2, status_pb2,

@@ -4,8 +4,6 @@ It differs from protobuf's JSON mapping where that would be awkward in a plan: b
 instead of base64, 64-bit integers and durations are numbers, and default values are present.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import struct

@@ -1,7 +1,5 @@
 """Lookup of methods and fields in protobuf descriptors, with errors that suggest a fix."""
 
-from __future__ import annotations
-
 import difflib
 from collections.abc import Iterable, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Validation of JSON Schema keywords, and conversion of those of older drafts to draft 2020-12."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping
 from typing import Any

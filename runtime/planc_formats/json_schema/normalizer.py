@@ -1,12 +1,10 @@
 """Converter from any supported JSON Schema or OpenAPI dialect to one normalized schema form."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Hashable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_formats.json_schema.keyword_validation import (
     ANNOTATIONS,
@@ -29,9 +27,7 @@ from planc_formats.json_schema.normal_form import (
     as_type_list,
     map_subschemas,
 )
-
-if TYPE_CHECKING:
-    from planc_formats.json_schema.ref_resolver import Target
+lazy from planc_formats.json_schema.ref_resolver import Target, document_root
 
 _DRAFT_4 = "http://json-schema.org/draft-04/schema#"
 """The draft on which Swagger 2.0 and OpenAPI 3.0 are based."""
@@ -61,9 +57,6 @@ class Document:
 
     @cached_property
     def root(self) -> Target:
-        # The library takes long to import, and most plans have no schema.
-        from planc_formats.json_schema.ref_resolver import document_root
-
         draft = _Dialect().of(self.contents).draft
         return document_root(self.contents, self.uri, draft, self.retrieve)
 

@@ -1,7 +1,5 @@
 """Request and response variants of a schema, from OpenAPI's `readOnly` and `writeOnly`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Literal
 

@@ -3,10 +3,10 @@
 `regress` decides what is valid. It does not run the patterns, because it cannot be stopped.
 """
 
-from __future__ import annotations
-
 import re
 from functools import cache
+
+lazy from regress import Regex, RegressError
 
 from planc_formats.json_schema.normal_form import BadSchema
 
@@ -35,8 +35,6 @@ _OUTSIDE_CLASSES = {
 @cache
 def translated(pattern: str) -> str:
     """Return a pattern that matches the same strings. Raises BadSchema."""
-    from regress import Regex, RegressError
-
     try:
         try:
             Regex(pattern, "u")

@@ -5,8 +5,6 @@ Nothing is fetched. A reference points into the same document, a file that the c
 metaschema.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any

@@ -5,8 +5,6 @@ the host's sockets refuse connections. Whatever cannot get an overlay is left ou
 would still lead to its sockets.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """The changes that programs have made in a view, and their repetition on other files."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

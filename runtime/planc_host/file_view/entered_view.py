@@ -2,14 +2,16 @@
 
 import os
 from pathlib import Path
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from planc_host.file_view import hindrances
 lazy from planc_host.file_view import package_bytecode
-lazy from planc_host.file_view.layout import Layout
 lazy from planc_host.file_view.repairs import Repairs
 lazy from planc_host.file_view.stale_views import stale_readers
 lazy from planc_host.forked_call import in_parent
+
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
+    from planc_host.file_view.layout import Layout
 
 
 class EnteredView(NamedTuple):

@@ -1,7 +1,5 @@
 """The places of a view's layers, which are on a disk or in memory."""
 
-from __future__ import annotations
-
 import itertools
 import os
 from functools import cached_property

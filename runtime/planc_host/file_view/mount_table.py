@@ -1,7 +1,5 @@
 """The mount points of this process, from /proc."""
 
-from __future__ import annotations
-
 import os
 import re
 

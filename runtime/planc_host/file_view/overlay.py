@@ -1,7 +1,5 @@
 """Mounting of overlayfs, and the choice of its options."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

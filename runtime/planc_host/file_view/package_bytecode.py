@@ -3,14 +3,12 @@
 uv installs none, so each scenario would begin by compiling the packages that its nodes import.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
-from planc_host.file_view.changes import Change
+lazy from planc_host.file_view.changes import Change
 
 
 def keep(layers: Mapping[str, Path]) -> None:

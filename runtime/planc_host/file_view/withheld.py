@@ -6,8 +6,6 @@ which the view of the next command begins, and in the end that of the nodes.
 A change expires when the real file changes, so the later write wins, as it would without a sandbox.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import fcntl

@@ -3,8 +3,6 @@
 The simulator calls this module while it has patched `os`, so it keeps the real functions.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sys
@@ -61,6 +59,8 @@ if sys.platform == "linux":
             os.close(folder)
 
 else:
+    lazy import tempfile
+
     _F_GETPATH, _F_FULLFSYNC, _F_BARRIERFSYNC, _MAXPATHLEN = 50, 51, 85, 1024
     """From <sys/fcntl.h> and <sys/param.h> of macOS."""
     SYNC_COMMANDS = (_F_FULLFSYNC, _F_BARRIERFSYNC)
@@ -115,8 +115,6 @@ else:
 
     @contextlib.contextmanager
     def short_socket_path(path: str) -> Iterator[str]:
-        import tempfile
-
         # The user's own temporary folder takes half of the permitted length on macOS.
         with tempfile.TemporaryDirectory(prefix="planc-", dir="/tmp") as short:
             os.symlink(os.path.abspath(os.path.dirname(path)), f"{short}/to")

@@ -1,7 +1,5 @@
 """Linux's numbers and texts for errors, so that a history reads the same on every system."""
 
-from __future__ import annotations
-
 import errno
 import os
 

@@ -1,7 +1,5 @@
 """Advisory locks on open files, which the system releases however their process ends."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator
@@ -44,18 +42,14 @@ if sys.platform == "win32":
             os.lseek(descriptor, offset, os.SEEK_SET)
 
 else:
+    lazy import fcntl
 
     def lock(descriptor: int, *, shared: bool = False, wait: bool = True) -> None:
         """Lock a file. Without `wait`, raises BlockingIOError if another holder has it."""
-        # Every pytest session imports this module, also on a Python that was built without fcntl.
-        import fcntl
-
         mode = fcntl.LOCK_SH if shared else fcntl.LOCK_EX
         fcntl.flock(descriptor, mode if wait else mode | fcntl.LOCK_NB)
 
     def unlock(descriptor: int) -> None:
-        import fcntl
-
         fcntl.flock(descriptor, fcntl.LOCK_UN)
 
     def locked_new_file(path: os.PathLike[str]) -> BufferedWriter:

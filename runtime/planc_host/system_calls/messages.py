@@ -1,7 +1,5 @@
 """Messages that carry descriptors over a Unix stream socket. macOS has no SOCK_SEQPACKET."""
 
-from __future__ import annotations
-
 import socket
 import sys
 from collections.abc import Sequence

@@ -7,8 +7,6 @@ Only descriptors keep a namespace alive. There is no entry in /run/netns and no 
 clean up. A namespace disappears with its last process, socket and descriptor.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os

@@ -3,6 +3,7 @@
 import ctypes
 import os
 import signal
+lazy import fcntl
 
 from planc_host.system_calls.processes import KILL
 
@@ -24,8 +25,6 @@ def die_soon_after_parent() -> None:
 
 def die_soon_after_close(descriptor: int) -> None:
     """Let the kernel end this process 16 s after the other end of a silent pipe has closed."""
-    import fcntl
-
     fcntl.fcntl(descriptor, fcntl.F_SETSIG, _countdown_signal())
     fcntl.fcntl(descriptor, fcntl.F_SETOWN, os.getpid())
     fcntl.fcntl(descriptor, fcntl.F_SETFL, fcntl.fcntl(descriptor, fcntl.F_GETFL) | os.O_ASYNC)

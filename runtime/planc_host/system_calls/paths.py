@@ -1,9 +1,8 @@
 """Paths that are written the same way on every system, and reads of optional files."""
 
-from __future__ import annotations
-
 import os
 import sys
+lazy from unicodedata import normalize
 
 IGNORES_LETTER_CASE = sys.platform != "linux"
 """Whether the usual file system of this host ignores letter case."""
@@ -40,8 +39,6 @@ def is_spelled_as_stored(root: os.PathLike[str], relative: str) -> bool:
     """Return whether Linux would also find an existing file by this path. Raises OSError."""
     if not IGNORES_LETTER_CASE:
         return True
-    from unicodedata import normalize
-
     folder = os.fspath(root)
     for name in relative.split("/"):
         if normalize("NFC", name) not in (normalize("NFC", each) for each in os.listdir(folder)):

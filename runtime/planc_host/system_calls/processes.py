@@ -1,7 +1,5 @@
 """Signals, users, pipes and forks."""
 
-from __future__ import annotations
-
 import os
 import signal
 import sys
@@ -20,6 +18,8 @@ of `os.fork`). Only a simulation, which uses neither, is forked there.
 
 if sys.platform == "win32":
     import time
+    lazy import _winapi
+    lazy import msvcrt
 
     STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
     _PEEK_INTERVAL = 0.01
@@ -32,9 +32,6 @@ if sys.platform == "win32":
 
     def wait_for_pipe(descriptor: int, timeout: float) -> bool:
         """Return whether a read would not block. `select` accepts only sockets on Windows."""
-        import _winapi
-        import msvcrt
-
         handle, deadline = msvcrt.get_osfhandle(descriptor), time.monotonic() + timeout
         try:
             return poll(
@@ -46,8 +43,6 @@ if sys.platform == "win32":
             return True  # The read returns the end of the pipe.
 
     def take_typed_line() -> bytes | None:
-        import msvcrt
-
         while msvcrt.kbhit():
             if msvcrt.getwch() in "\r\n":
                 return b"\n"
@@ -60,6 +55,9 @@ if sys.platform == "win32":
         """Do nothing, because Windows has no job control."""
 
 else:
+    lazy import pwd
+    lazy import select
+
     STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
     def user_id() -> int | None:
@@ -67,8 +65,6 @@ else:
         return os.geteuid()
 
     def has_user(name: str) -> bool:
-        import pwd
-
         try:
             pwd.getpwnam(name)
         except KeyError:
@@ -77,16 +73,12 @@ else:
 
     def wait_for_pipe(descriptor: int, timeout: float) -> bool:
         """Wait up to `timeout` seconds, and return whether a read would not block."""
-        import select
-
         poll = select.poll()
         poll.register(descriptor, select.POLLIN)
         return bool(poll.poll(timeout * 1000))
 
     def take_typed_line() -> bytes | None:
         """Return a line that waits at the terminal, if any. It is empty at the end of the input."""
-        import select
-
         # On macOS, `poll` does not support terminals.
         if not select.select([sys.stdin], [], [], 0)[0]:
             return None

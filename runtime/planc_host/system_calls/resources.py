@@ -1,12 +1,11 @@
 """The CPUs, memory and descriptors that this process has."""
 
-from __future__ import annotations
-
 import functools
 import os
 import sys
 import time
 from contextlib import suppress
+lazy import resource
 
 TICKS_PER_SECOND = 100
 """USER_HZ, the unit of the times in Linux's /proc."""
@@ -69,8 +68,6 @@ def resident_mebibytes() -> float:
         except OSError, ValueError, IndexError:
             return 0.0
     elif sys.platform == "darwin":
-        import resource
-
         # Unlike Linux, macOS counts bytes here (getrusage(2)).
         return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / (1 << 20)
     else:
@@ -80,8 +77,6 @@ def resident_mebibytes() -> float:
 def allow_many_descriptors() -> None:
     """Raise the usual soft limit of 256 or 1024 descriptors, which many clients exceed."""
     if sys.platform != "win32":
-        import resource
-
         original_descriptor_limit()
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         most = _MACOS_OPEN_MAX if sys.platform == "darwin" else _LINUX_OPEN_MAX
@@ -96,6 +91,4 @@ def original_descriptor_limit() -> int | None:
     """Return the user's soft limit. Nodes keep it, because a higher one could hide their leaks."""
     if sys.platform == "win32":
         return None
-    import resource
-
     return resource.getrlimit(resource.RLIMIT_NOFILE)[0]

@@ -22,7 +22,8 @@ async def main(node: NodeInfo) -> None:
         refuse("apply `config` to the stand-in for Redis")
     if not all(map(find_spec, ("fakeredis", "lupa"))):
         refuse("replace Redis without fakeredis and its Lua support", install_module("fakeredis"))
-    from planc_libraries.fake_redis.server import serve
+    # It needs fakeredis, which is optional.
+    from planc_libraries.fake_redis.server import serve  # noqa: PLC0415
 
     announce(f"fakeredis {version('fakeredis')}", "the real server")
     await serve(node)

@@ -1,7 +1,5 @@
 """Choice of the path under which nodes see their data directories."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -4,21 +4,17 @@ Asking changes nothing. A backend reports each error that it has delivered, beca
 interrupt a real call before it gets its result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from planc_runtime.interfaces.fault_rules import DiskRule
+lazy from planc_runtime.interfaces.fault_rules import DiskRule
+lazy from planc_vocabulary.disk_outcomes import DiskOutcome
 
 _BLOCK_SIZES = (4096, 512, 1)
 
 
 def error_state(rules: Iterable[DiskRule]) -> dict[str, Any]:
     """Merge rules into the argument of `DiskErrors.set`, which can be sent as JSON."""
-    from planc_vocabulary.disk_outcomes import DiskOutcome  # A node supervisor does without it.
-
     state: dict[str, Any] = {"fails": False, "full": False}
     for rule in rules:
         if rule.outcome is None:

@@ -4,8 +4,6 @@ Each function selects the counters that matter for a fault, and supplies the exp
 for the case that all are zero. A backend that cannot count reports no effect and never guesses.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from planc_runtime.interfaces.fault_evidence import Effect

@@ -1,7 +1,5 @@
 """Handles for injected faults, which hold their evidence and heal them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass

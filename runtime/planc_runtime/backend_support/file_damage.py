@@ -1,7 +1,5 @@
 """Fault that truncates or deletes files in a node's data directory, even while they are open."""
 
-from __future__ import annotations
-
 import fnmatch
 import os
 import stat
@@ -21,6 +19,7 @@ from planc_host.path_containment import is_below
 from planc_runtime.interfaces.backend import Damage
 from planc_runtime.interfaces.fault_evidence import Effect, Evidence, installed, skipped
 from planc_vocabulary.phrases import first_few
+lazy from planc_runtime.backend_support.installed_code import InstalledCode, describe_spared
 
 _MAX_LISTED = 4
 
@@ -62,8 +61,6 @@ def matching_code(
     data: Path, pattern: str, ready: float, volumes: Volumes | None = None
 ) -> frozenset[str]:
     """Return the matching files that damage spares: code, unless the pattern selects only code."""
-    from planc_runtime.backend_support.installed_code import InstalledCode
-
     roots = {"": data} | {f"{point}/": folder for point, folder in (volumes or {}).items()}
     code = {start: InstalledCode(root, ready, start[:-1]) for start, root in roots.items()}
 
@@ -77,8 +74,6 @@ def matching_code(
 
 
 def with_spared(evidence: Evidence, spared: Collection[str]) -> Evidence:
-    from planc_runtime.backend_support.installed_code import describe_spared
-
     return replace(evidence, spared=describe_spared(spared))
 
 

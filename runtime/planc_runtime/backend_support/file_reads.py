@@ -1,7 +1,5 @@
 """Evidence from a file's access time that it was read, which tells a log from a store."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import struct

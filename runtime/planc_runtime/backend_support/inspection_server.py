@@ -1,7 +1,5 @@
 """Server for `NodeInspector`. It offers only its operations, for this scenario's nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

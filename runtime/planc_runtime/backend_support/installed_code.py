@@ -7,8 +7,6 @@ Sparing data would hide a bug, so a name alone is not enough. A file that could 
 a script or a JSON file in a package, is code only if it has not changed since the node was ready.
 """
 
-from __future__ import annotations
-
 import csv
 import os
 import re

@@ -6,8 +6,6 @@ the wait. Without a timer, that is never. The C-level handler therefore writes t
 loop also waits on.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import signal

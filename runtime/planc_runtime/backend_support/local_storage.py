@@ -3,8 +3,6 @@
 It implements `NodeLog` and `NodeFiles`.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 from contextlib import suppress

@@ -7,8 +7,6 @@ An SQLite file is copied with its log or journal, until the file is the same bef
 Only `write_database` changes anything, and only a file that ends with the scenario.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import posixpath

@@ -4,8 +4,6 @@ The files of a container may belong to any user, and its pid changes with each s
 therefore answers for it on a socket. Any other node is inspected directly.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import pickle

@@ -3,8 +3,6 @@
 Each backend freezes and resumes processes in its own way, but counts pauses with this class.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import Protocol
 

@@ -1,7 +1,5 @@
 """A listening Unix socket in a directory whose path may be too long for a socket address."""
 
-from __future__ import annotations
-
 import os
 import socket
 

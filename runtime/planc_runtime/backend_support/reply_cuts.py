@@ -1,7 +1,5 @@
 """Choice of the byte at which a reply is cut short, without knowledge of its protocol."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from random import Random
 

@@ -4,8 +4,6 @@ Namespaces need a process of their own, so a caller starts `LAUNCHER` with `requ
 added to the command's environment. `linux.sandboxed_command` carries the request out.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess
@@ -13,12 +11,14 @@ import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import planc_runtime
 import planc_vocabulary
-lazy from planc_host.confinement import Confinement
 lazy from planc_host.system_calls import landlock
+
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
+    from planc_host.confinement import Confinement
 
 VARIABLE = "PLANC_SANDBOX_REQUEST"
 SERVERS_VARIABLE = "PLANC_BUILD_SERVERS"

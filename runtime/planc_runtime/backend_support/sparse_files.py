@@ -1,7 +1,5 @@
 """Readers that skip holes, so that a sparse or preallocated file costs only its data."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator

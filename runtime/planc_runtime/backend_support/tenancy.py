@@ -6,8 +6,6 @@ tenancies of a session are folders side by side, because the scheduler, the test
 node supervisors all use them.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import shutil

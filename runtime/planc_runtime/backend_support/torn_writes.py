@@ -4,8 +4,6 @@ A sector holds either its durable or its latest bytes, and writing it harms no o
 the file's length reach the disk in any order. A truncation precedes the writes that followed it.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 Every backend describes its disk in these terms, so that a power cut means the same on all of them.
 """
 
-from __future__ import annotations
-
 import os
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
@@ -18,6 +16,7 @@ from planc_runtime.backend_support.torn_writes import SECTOR, DirtyFile, Tear, t
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus
 from planc_vocabulary.disk_outcomes import ChosenOutcome, DiskOutcome
 from planc_vocabulary.rolled_back import FileChange, RolledBack, describe_changes, matches
+lazy from planc_runtime.backend_support.installed_code import describe_spared
 
 _NOT_SPLIT = f"no file had unsynced data in more than one sector of {SECTOR} bytes"
 _NOT_GROWN = "no file had grown since its last sync"
@@ -218,8 +217,6 @@ class Loss(NamedTuple):
 
 def with_changes(evidence: Evidence, node: str, loss: Loss) -> Evidence:
     """Add what a power cut rolled back, spared and could not do to its evidence."""
-    from planc_runtime.backend_support.installed_code import describe_spared
-
     shortfall = _SHORTFALLS[loss.missed] if loss.missed else ""
     evidence = replace(evidence, effect=power_cut_effect(node, loss.seen, shortfall))
     if not loss.matched:

@@ -1,17 +1,23 @@
 """Catalog of the backends: where their classes are, and which traits these declare."""
 
-from __future__ import annotations
-
 from functools import cache
 from importlib.metadata import entry_points
+from pkgutil import resolve_name
 
-from planc_host.optional_parts import BACKENDS, Entry
 from planc_host.platform_support import unsupported_reason
 from planc_runtime.interfaces.backend import Traits
 
 GROUP = "planc.backends"
-BUILT_IN = {"sim": Entry("planc_runtime.backends.sim.backend:SimBackend"), **BACKENDS}
-"""These are listed here because scanning the entry points takes longer than loading a backend."""
+BUILT_IN = {
+    "sim": "planc_runtime.backends.sim.backend:SimBackend",
+    "local": "planc_runtime.backends.local.backend:LocalBackend",
+    "docker": "planc_runtime.backends.docker.backend:DockerBackend",
+    "kubernetes": "planc_runtime.backends.kubernetes.backend:KubernetesBackend",
+    "external": "planc_runtime.backends.external.backend:ExternalBackend",
+}
+"""They are named as in an entry point, because the engine imports no backend. Scanning the
+entry points takes longer than loading one.
+"""
 
 
 @cache
@@ -23,7 +29,7 @@ def traits_of(name: str) -> Traits:
     if unsupported_reason(name):
         return Traits()
     if name in BUILT_IN:
-        traits = vars(BUILT_IN[name].load()).get("traits")
+        traits = vars(resolve_name(BUILT_IN[name])).get("traits")
     else:
         try:
             traits = vars(entry_points(group=GROUP)[name].load()).get("traits")

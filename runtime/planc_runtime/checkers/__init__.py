@@ -8,12 +8,10 @@ The modules `minimize` and `earliest_violation` explain how a counterexample is 
 operation it blames. The package `account` finds the answers before and after a violation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import partial, wraps
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 from planc_host.startup_tuning import CollectionsPaused
 from planc_runtime.checkers.budget import Budget, OutOfBudget
@@ -21,9 +19,8 @@ from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import checked_operations, is_stream_event, whole_flows
 from planc_vocabulary.final_read_properties import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
-
-if TYPE_CHECKING:
-    from planc_runtime.history import Verdict
+lazy from planc_runtime.checkers.stream_delivery import with_subscribers
+lazy from planc_runtime.history import Verdict
 
 __all__ = [
     "HISTORY_CHECKS",
@@ -129,8 +126,6 @@ def _with_subscribers(name: str, check: HistoryCheck) -> HistoryCheck:
             )
         if not any(map(is_stream_event, history)):
             return check_rest(history)
-        from planc_runtime.checkers.stream_delivery import with_subscribers
-
         return with_subscribers(name, history, check_rest)
 
     return wrapper

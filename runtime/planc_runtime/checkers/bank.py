@@ -4,8 +4,6 @@ As in Jepsen's bank workload, every read of all accounts must return the same to
 different total has observed a partial transfer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from math import isnan
 from typing import Any

@@ -5,12 +5,10 @@ alone, so the primary limit is the number of visited states. A wall-clock limit 
 makes the verdict depend on the host.
 """
 
-from __future__ import annotations
-
 import time
 from dataclasses import dataclass, field
 
-from planc_host.system_calls.resources import resident_mebibytes
+lazy from planc_host.system_calls.resources import resident_mebibytes
 
 _MEMORY_EVERY = 1024
 _CLOCK_EVERY = 64

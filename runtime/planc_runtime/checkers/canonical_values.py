@@ -6,8 +6,6 @@ other values by structure. This misses a store that confuses the two, but it avo
 every store that keeps strings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import Any
 

@@ -4,8 +4,6 @@ The format is stable and documented in docs/internals/checkers.md. It appears in
 of a failed verdict, and therefore in the scenario's `summary.json`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any

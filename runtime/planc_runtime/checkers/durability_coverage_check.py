@@ -6,8 +6,6 @@ again. A durability check therefore passes only if data that was acknowledged be
 observed after it. All functions take normalized histories.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass

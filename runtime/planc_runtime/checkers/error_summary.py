@@ -1,7 +1,5 @@
 """Summary of why a group of operations did not succeed, for the message of a verdict."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

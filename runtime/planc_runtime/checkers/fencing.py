@@ -4,8 +4,6 @@ A token is stale once a write with a greater one has been acknowledged. A resour
 tokens looks correct until it gets a stale one, so the check passes only if one was refused.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from math import isnan

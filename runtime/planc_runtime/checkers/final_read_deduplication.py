@@ -3,8 +3,6 @@
 The engine repeats final reads while replicas converge. Only the last response of each node counts.
 """
 
-from __future__ import annotations
-
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.history import History, Outcome
 

@@ -6,8 +6,6 @@ separated from growth by the Mann-Kendall test, which uses only the order of the
 tolerance in their unit.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right, insort
 from collections import Counter

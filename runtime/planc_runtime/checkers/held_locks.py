@@ -1,7 +1,5 @@
 """Check that a lock was held across a restart, so that `mutually-exclusive` could see its loss."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable
 from math import inf

@@ -1,7 +1,5 @@
 """The writes and the reads of each key in a normalized history."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import dataclass, field
 

@@ -3,8 +3,6 @@
 It knows those of Python, Go, Node.js, Java, Rust and C. Most of their lines are indented.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from itertools import groupby, takewhile

@@ -3,8 +3,6 @@
 Clients see only errors such as "connection lost". The line of code that caused them is in a log.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

@@ -3,8 +3,6 @@
 Logs have no common format, so this is a heuristic. It chooses what to quote, and never a verdict.
 """
 
-from __future__ import annotations
-
 import re
 from enum import IntEnum
 

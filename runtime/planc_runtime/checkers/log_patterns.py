@@ -5,8 +5,6 @@ written. An excepted window is therefore extended by one second: the effects of 
 logged just after it ends.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace

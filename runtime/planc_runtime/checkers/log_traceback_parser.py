@@ -1,7 +1,5 @@
 """Parser of the Python tracebacks and the panics in a log, with their chains and groups."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 Logs have no common format, so the selection is a heuristic. It never affects a verdict.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

@@ -19,8 +19,6 @@ removed it. A counter must not be less than the sum of the acknowledged changes.
 append of a committed transaction is an acknowledged write.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass

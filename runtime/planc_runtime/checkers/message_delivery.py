@@ -1,7 +1,5 @@
 """Checkers for lost, duplicated, unexpected and reordered messages."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Any

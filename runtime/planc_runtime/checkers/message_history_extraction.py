@@ -7,8 +7,6 @@ without those operations, reads of the whole collection deliver it: the final re
 last read. An element that was removed from a set need not be delivered.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field

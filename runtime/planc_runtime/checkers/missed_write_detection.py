@@ -5,8 +5,6 @@ write. Otherwise only the circumstances decide: a store that misses a write righ
 has no other stale reads, has probably lost it.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence

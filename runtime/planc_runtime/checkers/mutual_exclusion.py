@@ -7,8 +7,6 @@ renewed it. A paused process may believe that it holds a lease for longer, and o
 against that.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Formatters that describe history operations and values in the messages of checkers."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterable
 from typing import Any

@@ -5,8 +5,6 @@ only keeps a check from calling the rows lost. A page has a fixed size and a fix
 contradicts that is a loss, and so is a list that begins or ends exactly at a fault.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import accumulate, pairwise

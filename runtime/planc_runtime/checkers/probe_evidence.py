@@ -5,8 +5,6 @@ replace the evidence that a load has failed to gather. So a checker first judges
 without probes, and then the histories of `probe_histories`, in which only a violation counts.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import replace

@@ -4,8 +4,6 @@ A log line works for a service in any language and has no effect outside tests. 
 any kind, and may be escaped as in JSON logs.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -5,8 +5,6 @@ so two events at the same virtual time keep their order. Without ordinals, event
 count as concurrent, which can hide a violation but never causes a false alarm.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 from planc_runtime.history.operation import Operation, Outcome

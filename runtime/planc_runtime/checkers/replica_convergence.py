@@ -4,8 +4,6 @@ It compares final reads that were each sent to a single node. The engine makes t
 plan expects this property.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping
 from typing import Any
 

@@ -6,8 +6,6 @@ property, and deciding it is NP-complete even with unique values. A linearizable
 immediately, and any other is searched with a budget. The checker is meant for small histories.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from contextlib import suppress

@@ -5,8 +5,6 @@ takes them to arrive until the first fault begins or the client ends. After that
 that the session is alive: a refusal may come from a node that has lost its leader.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import pairwise

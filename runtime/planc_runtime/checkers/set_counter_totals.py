@@ -3,8 +3,6 @@
 They implement `set-total` and `counter-total`.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from math import isnan

@@ -3,16 +3,11 @@
 Durability is a property of single keys, so its checks need no model of transactions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from planc_runtime.history import History, Operation
-
-if TYPE_CHECKING:
-    from planc_runtime.checkers.transactions.transaction_parser import Step
+lazy from planc_runtime.checkers.transactions.transaction_parser import Step, transactions
 
 
 def as_single_steps(history: History) -> History:
@@ -22,9 +17,6 @@ def as_single_steps(history: History) -> History:
     """
     if not any(operation.f == "txn" for operation in history):
         return history
-    # Imported late, because most histories have no transaction.
-    from planc_runtime.checkers.transactions.transaction_parser import transactions
-
     steps = {id(each.operation): each.steps for each in transactions(history)}
     found: list[Operation] = []
     for operation in history:

@@ -1,7 +1,5 @@
 """Parser of the stack traces that Go, the JVM and Python's faulthandler print for all threads."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

@@ -4,8 +4,6 @@ The properties of queues and watches apply to subscribers too. `with_subscribers
 checkers, which still examine the operations that no subscriber is concerned with.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace

@@ -5,8 +5,6 @@ the end of a subscription shows that a message is lost: the engine records there
 subscriber was connected and had waited long enough.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator
 from dataclasses import dataclass, field
 from math import inf

@@ -1,7 +1,5 @@
 """Checker for `unique-ids`: no ID is issued twice."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping
 from typing import Any
 

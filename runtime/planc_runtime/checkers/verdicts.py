@@ -1,7 +1,5 @@
 """Constructors for the passed, failed and inconclusive verdicts that checkers return."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from typing import Any
 

@@ -8,8 +8,6 @@ A watcher is a process. Its events are the concatenated results of its ok `watch
 value that was written several times only the revisions are checked.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Mapping, Sequence

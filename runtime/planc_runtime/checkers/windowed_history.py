@@ -6,8 +6,6 @@ discarded. Each of these changes only permits more, so a property that holds for
 every window of it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Choice of the operation that shows best when, and so by which fault, a harm was done."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import islice

@@ -4,23 +4,24 @@ It imports a protocol's transport only when a client uses it. The package import
 routing and HTTP are imported late too: the Python processes of each run need neither.
 """
 
-from __future__ import annotations
-
 import importlib
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, cast
+from typing import cast
+lazy from importlib.metadata import entry_points
 
 from planc_host.program_lookup import install_extra, install_module
 from planc_runtime.clients.spec import BalancedEndpoint, ClientSpec, Endpoint
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Connection
 from planc_vocabulary.protocols import GROUP, PROTOCOLS
-
-if TYPE_CHECKING:
-    from planc_runtime.clients.routing.failback import Failback
-    from planc_runtime.clients.transport import Transport
+lazy from planc_runtime.clients.flows.flow_connection import FlowConnection
+lazy from planc_runtime.clients.http.cookies import CookieJar
+lazy from planc_runtime.clients.routing.balanced_routing import balanced_connection
+lazy from planc_runtime.clients.routing.failback import Failback
+lazy from planc_runtime.clients.routing.router import RoutedConnection
+lazy from planc_runtime.clients.transport import Transport
 
 TRANSPORTS = {name: each.transport for name, each in PROTOCOLS.items()}
 """The built-in transport of each protocol. Plug-ins use the entry point group `planc.clients`."""
@@ -39,9 +40,6 @@ def connect(
 
     Raises CannotRun if the protocol is unknown or its library is not installed.
     """
-    from planc_runtime.clients.routing.balanced_routing import balanced_connection
-    from planc_runtime.clients.routing.router import RoutedConnection
-
     transport = transport_of(spec)
     balanced = any(isinstance(each, BalancedEndpoint) for each in endpoints)
     route = balanced_connection if balanced else RoutedConnection
@@ -52,8 +50,6 @@ def connect(
     for wrap in filter(None, (spec.filter, spec.intercept)):
         connection = wrap(connection)
     if any(each.flow is not None for each in spec.operations.values()):
-        from planc_runtime.clients.flows.flow_connection import FlowConnection
-
         return FlowConnection(spec, connection, clock, endpoints[0].cluster_tag)
     return connection
 
@@ -61,8 +57,6 @@ def connect(
 def transport_of(spec: ClientSpec) -> Transport:
     """Return the transport of one logical client."""
     if spec.cookies and spec.jar is None:
-        from planc_runtime.clients.http.cookies import CookieJar
-
         spec = replace(spec, jar=CookieJar())
     return (spec.transport or transport_class(spec.over))(spec)
 
@@ -78,8 +72,6 @@ def transport_class(over: str) -> Callable[[ClientSpec], Transport]:
                 f"a client over {over} needs the Python package {missing.name!r}",
                 help=install_extra(extra) if extra else install_module(missing.name or module),
             ) from missing
-    from importlib.metadata import entry_points
-
     for point in entry_points(group=GROUP, name=over):
         return cast("Callable[[ClientSpec], Transport]", point.load())
     raise CannotRun(

@@ -1,7 +1,5 @@
 """Credentials that a node's settings give its server, by the conventions of the official images."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence

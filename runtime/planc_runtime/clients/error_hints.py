@@ -1,7 +1,5 @@
 """Suggested fixes for operations that failed at the TLS handshake or at login."""
 
-from __future__ import annotations
-
 _USE_NODE_CERTIFICATE = (
     "start the server with {tls.cert} and {tls.key}, which are valid for its node's name and "
     "addresses; for a server that planc does not start, name its authority in SSL_CERT_FILE and "

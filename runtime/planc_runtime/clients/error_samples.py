@@ -1,7 +1,5 @@
 """A bounded sample of the clients' errors: the first and the last of each kind, with a count."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable
 from dataclasses import dataclass, replace
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Exceptions that a transport raises when a request gets no response."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The text of a response in every protocol, beside that of its request. Headers are never shown."""
 
-from __future__ import annotations
-
 import html
 import re
 from collections.abc import Mapping

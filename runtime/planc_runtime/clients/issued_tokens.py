@@ -4,8 +4,6 @@ A token is any value under a credential's name, at any depth of a response. Near
 without one, it must look like a token.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

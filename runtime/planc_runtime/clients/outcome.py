@@ -5,8 +5,6 @@ effect. It therefore applies only to a request that was never sent or that the s
 rejected. Every other error is unknown.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

@@ -14,8 +14,6 @@ the next operation gets a new instance. An instance is closed only after its run
 returned.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import inspect

@@ -3,8 +3,6 @@
 Plan expressions have become plain functions.
 """
 
-from __future__ import annotations
-
 import os
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
@@ -21,7 +19,7 @@ from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_vocabulary.operation_semantics import Meaning
 from planc_vocabulary.operation_verbs import canonical_verb
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.clients.credentials import ServiceLogin
     from planc_runtime.clients.error_samples import ErrorSamples
     from planc_runtime.clients.http.cookies import CookieJar

@@ -4,8 +4,6 @@ The tables are side by side, because the same behaviour of a service must get th
 every protocol.
 """
 
-from __future__ import annotations
-
 from collections.abc import Set
 
 from planc_runtime.interfaces.operation_outcome import Outcome

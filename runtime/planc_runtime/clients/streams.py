@@ -4,8 +4,6 @@ A transport only opens streams and decodes their messages. `subscriber` selects 
 reconnects, applies the operation's expressions and records the history.
 """
 
-from __future__ import annotations
-
 from typing import Any, Protocol, runtime_checkable
 
 from planc_runtime.clients.issued_tokens import note_tokens_in

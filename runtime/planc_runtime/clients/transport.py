@@ -1,7 +1,5 @@
 """Transport interface that each client protocol implements, and its optional extensions."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import Any, Protocol, runtime_checkable

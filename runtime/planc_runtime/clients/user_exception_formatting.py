@@ -1,7 +1,5 @@
 """Short descriptions of exceptions in user code: a file and line instead of a traceback."""
 
-from __future__ import annotations
-
 import sys
 import sysconfig
 import traceback

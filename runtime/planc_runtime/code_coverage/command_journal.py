@@ -4,8 +4,6 @@ The measured commands of one program share a data folder, which is laid out like
 The processes of a load write to the journal too, so each entry is one appended line.
 """
 
-from __future__ import annotations
-
 import zlib
 from contextlib import suppress
 from pathlib import Path

@@ -3,14 +3,11 @@
 Commands that cannot run any of that code, such as `curl`, are not mentioned.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Collection, Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from planc_host import optional_parts
 from planc_host.system_calls.paths import bytes_or_empty
 from planc_runtime.code_coverage.command_journal import CommandEntry
 from planc_runtime.code_coverage.node_folder import GO, STARTS, NodeFolder, Program
@@ -25,6 +22,7 @@ from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.interfaces.node_commands import Unmeasured
 from planc_runtime.results.scenario_coverage import Omission, OmissionKind
 from planc_vocabulary.source_languages import COMPILED, Language, language_of
+lazy from planc_runtime.linux.coverage_snapshot import program_inspection
 
 _KINDS = {
     Unmeasured.SETUP: "`setup` commands",
@@ -43,7 +41,7 @@ _NO_DATA = {
 def programs_of(command: CommandEntry) -> list[Program]:
     """Describe a command's program, and those that its arguments name."""
     paths = dict.fromkeys((command.program, *command.named))
-    return [optional_parts.inspect_program(each) for each in paths if os.access(each, os.X_OK)]
+    return [program_inspection.inspect_file(each) for each in paths if os.access(each, os.X_OK)]
 
 
 def of_command(

@@ -4,8 +4,6 @@ It runs at the end of the scenario and on its host, where the programs and their
 container has no such tools, so it leaves the data that needs one to the command.
 """
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress

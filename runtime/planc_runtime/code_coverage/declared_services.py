@@ -3,8 +3,6 @@
 Reports are also written under plain pytest, so this needs neither the parser nor the command.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections import Counter

@@ -7,8 +7,6 @@ in all files of its language. If no node ran the project's code, the commands ta
 Likewise, a test double among the plans does not bring in its language if the system has another.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

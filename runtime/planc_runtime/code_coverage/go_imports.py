@@ -4,8 +4,6 @@
 not tell the other packages from those that are in no program, but the imports do.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

@@ -1,7 +1,5 @@
 """Lookup of JaCoCo's agent and command line tool, and of the packages that they should measure."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

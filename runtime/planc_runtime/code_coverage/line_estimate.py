@@ -4,8 +4,6 @@ Only a compiler could count them exactly, and such a file may never have been co
 is the lines with code inside function bodies, so a file of declarations has none.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from pygments.lexers import get_lexer_for_filename

@@ -3,8 +3,6 @@
 The engine writes them into the scenario's folder, because backends do not know the project.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from pydantic import Field

@@ -5,8 +5,6 @@ explained. This module uses only the standard library, because the privileged co
 `docker` backend imports it.
 """
 
-from __future__ import annotations
-
 import json
 import posixpath
 from contextlib import suppress

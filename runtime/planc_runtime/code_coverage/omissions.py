@@ -1,7 +1,5 @@
 """Explanations of why a node was not measured or lost data, each with its remedy."""
 
-from __future__ import annotations
-
 import posixpath
 import signal
 from collections.abc import Container, Iterator, Mapping, Sequence

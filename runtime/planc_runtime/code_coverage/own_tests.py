@@ -3,8 +3,6 @@
 A test uses a test framework. The other files of a folder that consists of tests support them.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections import Counter

@@ -5,8 +5,6 @@ lists all its files. In other languages, any other file goes with the nearest fo
 which a service has code. A command adds only the files that it loaded.
 """
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

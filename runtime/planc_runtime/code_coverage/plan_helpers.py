@@ -4,8 +4,6 @@ The plans are searched as text, because the runtime has no parser and must also 
 did not run.
 """
 
-from __future__ import annotations
-
 import ast
 import posixpath
 import re

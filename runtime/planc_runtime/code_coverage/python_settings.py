@@ -1,7 +1,5 @@
 """The project's own settings of coverage.py, from the configuration file nearest to each file."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import warnings

@@ -1,7 +1,5 @@
 """Merging of the coverage of scenarios into that of their plans and of the whole run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 

@@ -4,8 +4,6 @@ A node often runs a copy of a file: in its data directory, in site-packages or i
 belongs to the file of the project that has the same content and the longest common end of the path.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import subprocess

@@ -3,8 +3,6 @@
 The SDK has its own rules, which ignore the current context and differ for TLS.
 """
 
-from __future__ import annotations
-
 import hashlib
 import ipaddress
 import json

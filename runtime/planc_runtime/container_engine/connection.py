@@ -1,12 +1,12 @@
 """Connection to the container engine, with the reason and the fix if there is none."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_host.platform_support import LINUX, MACOS, host_system
 from planc_runtime.container_engine.address import VARIABLE, Address
 from planc_runtime.errors import CannotRun
+lazy from planc_host.program_lookup import install_extra
+lazy from planc_runtime.container_engine.sdk_client import new_client
 
 _TIMEOUT = 60
 """Timeout of one request in seconds. An engine that starts many containers at once is slow."""
@@ -17,14 +17,10 @@ def connect(address: Address) -> Any:
     """Return the SDK's `DockerClient`, which the caller closes. Raises CannotRun."""
     try:
         # Without the SDK, `import docker` would find a project's folder of that name.
-        from docker.errors import DockerException
+        from docker.errors import DockerException  # noqa: PLC0415
     except ImportError:
-        from planc_host.program_lookup import install_extra
-
         fix = f"install it with: {install_extra('docker')}"
         raise CannotRun("the docker SDK is not installed", help=fix) from None
-    from planc_runtime.container_engine.sdk_client import new_client
-
     try:
         return new_client(address, _TIMEOUT, CONNECTIONS)
     except DockerException as error:

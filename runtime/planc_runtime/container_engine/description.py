@@ -1,7 +1,5 @@
 """What an engine says about itself, and what follows for planc."""
 
-from __future__ import annotations
-
 import os
 import platform
 import socket
@@ -11,6 +9,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+
+lazy from docker.errors import DockerException
 
 from planc_runtime.container_engine import runner_context
 from planc_runtime.container_engine.address import DEFAULT_SOCKET, Address
@@ -101,8 +101,6 @@ def limits_of(info: Mapping[str, Any]) -> dict[str, str]:
 
 def describe(client: Any, address: Address) -> Description:
     """Raises CannotRun if the engine does not respond, or cannot run Linux containers."""
-    from docker.errors import DockerException
-
     try:
         info, version = client.api.info(), client.api.version()
         product = DESKTOP if info.get("OperatingSystem") == DESKTOP else DOCKER

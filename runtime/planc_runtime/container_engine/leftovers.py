@@ -1,10 +1,10 @@
 """Removal of the containers and volumes that the sessions of a runner have created."""
 
-from __future__ import annotations
-
 import time
 from contextlib import suppress
 from typing import Any
+
+lazy from docker.errors import APIError, DockerException
 
 from planc_runtime.container_engine.connection import explain
 from planc_runtime.container_engine.runner_context import OWNED_LABEL, RUNNER_LABEL
@@ -19,8 +19,6 @@ def remove_leftovers(api: Any, runner: str, watch: float = 0.0) -> list[str]:
 
     For `watch` seconds, keep looking, because the engine may still create a requested container.
     """
-    from docker.errors import APIError, DockerException
-
     began, filters = time.monotonic(), {"label": f"{OWNED_LABEL}={runner}"}
     try:
         while True:
@@ -47,8 +45,6 @@ def remove_abandoned(api: Any, own: str) -> None:
 
     `own` is the name of an existing runner, whose creation tells the engine's time.
     """
-    from docker.errors import APIError
-
     # A runner exists before anything that it creates, so it is listed last.
     owned = [
         *(api.volumes({"label": OWNED_LABEL})["Volumes"] or ()),

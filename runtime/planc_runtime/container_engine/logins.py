@@ -1,7 +1,5 @@
 """The user's registry logins, including those of DOCKER_AUTH_CONFIG, which the SDK ignores."""
 
-from __future__ import annotations
-
 import json
 import os
 from typing import Any

@@ -1,7 +1,5 @@
 """The privileges of a container that builds a test network and injects faults."""
 
-from __future__ import annotations
-
 from typing import Any
 
 CAPABILITIES = ("NET_ADMIN", "NET_RAW", "SYS_ADMIN", "SYS_PTRACE")

@@ -4,8 +4,6 @@ The `docker` backend mounts its own files into the containers of nodes. In a run
 are in one volume, so a path only needs the volume's place on the engine's host as its prefix.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

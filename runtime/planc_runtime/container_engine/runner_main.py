@@ -5,14 +5,14 @@ silent, it stops the sessions, removes their containers and exits. The engine th
 runner itself, with its volume. SOCKET is the path that was mounted as the engine's socket, if any.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal
 import sys
 from pathlib import Path
 from typing import Any
+
+lazy from docker.errors import DockerException
 
 from planc_host.process_variables import RUNNER_NAME_VARIABLE
 from planc_runtime.container_engine import runner_context
@@ -29,8 +29,6 @@ _GRACE_SECONDS = 1.0
 
 def _join_engine(name: str, socket: str) -> Any:
     """Return the API of the engine that runs this container, or None if the socket is not its."""
-    from docker.errors import DockerException
-
     address = Address(f"unix://{runner_context.SOCKET}")
     try:
         api = connect(address).api

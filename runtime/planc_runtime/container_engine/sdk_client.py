@@ -1,7 +1,5 @@
 """The Docker SDK's client, for every address that the `docker` command accepts."""
 
-from __future__ import annotations
-
 import warnings
 from typing import Any
 

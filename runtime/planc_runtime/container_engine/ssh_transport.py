@@ -1,7 +1,5 @@
 """Connections to an engine through `ssh HOST docker system dial-stdio`, as `docker` makes them."""
 
-from __future__ import annotations
-
 import io
 import shlex
 import socket

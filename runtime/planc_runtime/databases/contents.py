@@ -1,7 +1,5 @@
 """The whole contents of a database, in one form for all products. A collection is a table too."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol

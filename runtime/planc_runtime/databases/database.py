@@ -5,8 +5,6 @@ handles of the rows of each table with a new stamp, and the records of the new h
 gets all of its tables at once, because a round trip can cost more than a small table.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence

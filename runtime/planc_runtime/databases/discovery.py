@@ -1,7 +1,5 @@
 """The search for the databases of some nodes: servers with their logins, and SQLite files."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

@@ -4,8 +4,6 @@ Until then, a locking read of such a key locks the deleted entry, and a second o
 had never existed, both would get the lock on its gap, and their insertions would deadlock.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The databases of a MongoDB server. A document's handle and record are its BSON."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, suppress

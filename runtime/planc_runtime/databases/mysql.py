@@ -1,7 +1,5 @@
 """The databases of a MySQL or MariaDB server. A row's handle is a digest of its cells."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress

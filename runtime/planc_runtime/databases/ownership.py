@@ -1,7 +1,5 @@
 """The proof that a database ends with the scenario, without which planc never writes to it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 

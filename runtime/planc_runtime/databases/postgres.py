@@ -1,7 +1,5 @@
 """The databases of a PostgreSQL server. A row's handle is its place and its transaction."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from typing import Any

@@ -1,7 +1,5 @@
 """All databases of a scenario, in the Python process that reaches them through the test network."""
 
-from __future__ import annotations
-
 import os
 import re
 import threading

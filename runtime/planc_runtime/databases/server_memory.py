@@ -4,8 +4,6 @@ No observation from outside shows what an arbitrary program keeps in memory. The
 therefore no, except for the database servers that can be asked, or that never lose anything.
 """
 
-from __future__ import annotations
-
 import re
 import socket
 from collections.abc import Iterator
@@ -17,6 +15,7 @@ from planc_runtime.clients.redis.protocol import ReplyParser, encode_command
 from planc_runtime.databases.servers import TIMEOUT, Host, Login, Server, candidates
 from planc_runtime.databases.tables import quoted
 from planc_vocabulary.products import MYSQL, POSTGRES, REDIS
+lazy from planc_runtime.databases.mysql import connect
 
 _CLEAN_STOPS = {POSTGRES.name: "SIGINT", MYSQL.name: "SIGTERM", REDIS.name: "SIGTERM"}
 _VOLATILE_IN_REDIS = {
@@ -79,10 +78,6 @@ def _ask_redis(connection: socket.socket, *words: str) -> str:
 
 
 def _loss_in_mysql(server: Server) -> str:
-    from planc_runtime.databases.mysql import (
-        connect,  # Only a user of MySQL has the driver.
-    )
-
     root = Login("root", server.own.password if server.own.user == "root" else "")
     with closing(connect(server, root, "")) as connection, connection.cursor() as cursor:
         if cursor.execute(_MEMORY_TABLES):

@@ -1,7 +1,5 @@
 """The recognition of database servers among the processes of a node, and the logins to try."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """An SQLite file of a node. It is read from a copy, which no lock of the service can delay."""
 
-from __future__ import annotations
-
 import marshal
 import re
 import sqlite3

@@ -1,7 +1,5 @@
 """The description of a table, and the numbering of all rows that a scenario has seen."""
 
-from __future__ import annotations
-
 import json
 from array import array
 from collections.abc import Iterable

@@ -9,8 +9,6 @@ are tried first. The whole history is used if no anomaly is detected there, or i
 depends on final reads.
 """
 
-from __future__ import annotations
-
 from planc_runtime.detection_power.measure import with_power
 from planc_runtime.results.detection_power import DetectionCount, Power, power_of
 

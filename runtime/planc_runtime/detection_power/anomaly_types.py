@@ -1,7 +1,5 @@
 """Data types for the input and output of the generators that inject anomalies into a history."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from random import Random

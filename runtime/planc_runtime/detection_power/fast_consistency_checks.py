@@ -1,7 +1,5 @@
 """Linearizability and sequential consistency checks that skip the costly counterexample."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 
@@ -12,6 +10,7 @@ from planc_runtime.checkers.linearizable.result import Violation
 from planc_runtime.checkers.linearizable.search.search import search
 from planc_runtime.checkers.linearizable.unique_values.dispatch import check_without_search
 from planc_runtime.history import History
+lazy from planc_runtime.checkers.sequential import Step, orderable
 
 
 def not_linearizable(history: History, options: Mapping[str, Any], budget: Budget) -> bool:
@@ -31,8 +30,6 @@ def not_linearizable(history: History, options: Mapping[str, Any], budget: Budge
 
 def not_sequential(history: History, options: Mapping[str, Any], budget: Budget) -> bool:
     """Return whether a history is provably not sequentially consistent."""
-    from planc_runtime.checkers.sequential import Step, orderable
-
     objects = partition_history(history, options)
     if isinstance(objects, str):
         return False

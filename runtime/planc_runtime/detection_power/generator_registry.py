@@ -1,7 +1,5 @@
 """Registry that maps each consistency property to the anomaly generators that test its checker."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import cache
@@ -35,6 +33,22 @@ from planc_runtime.detection_power.anomaly_generators.sets import (
 )
 from planc_runtime.detection_power.anomaly_types import AnomalyGenerator
 from planc_runtime.history import History
+lazy from planc_runtime.detection_power.anomaly_generators.sessions import (
+    earlier_reads_unseen,
+    earlier_writes_unseen,
+    own_writes_unseen,
+    reads_that_go_back,
+    reads_undone,
+)
+lazy from planc_runtime.detection_power.anomaly_generators.transactions import (
+    dirty_reads,
+    garbage_reads,
+    stale_snapshots,
+)
+lazy from planc_runtime.detection_power.anomaly_generators.watches import (
+    disordered_events,
+    missing_events,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,23 +134,6 @@ _METHODS: Mapping[str, InjectionMethod] = {
 @cache
 def _rarer_methods() -> Mapping[str, InjectionMethod]:
     """Their generators import the checkers of sessions and transactions, which few runs need."""
-    from planc_runtime.detection_power.anomaly_generators.sessions import (
-        earlier_reads_unseen,
-        earlier_writes_unseen,
-        own_writes_unseen,
-        reads_that_go_back,
-        reads_undone,
-    )
-    from planc_runtime.detection_power.anomaly_generators.transactions import (
-        dirty_reads,
-        garbage_reads,
-        stale_snapshots,
-    )
-    from planc_runtime.detection_power.anomaly_generators.watches import (
-        disordered_events,
-        missing_events,
-    )
-
     snapshots = InjectionMethod(
         (stale_snapshots,),
         "every older result of a read would also have been valid. Use transactions that read the "

@@ -2,8 +2,6 @@
 indeterminate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

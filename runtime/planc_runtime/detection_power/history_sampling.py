@@ -1,7 +1,5 @@
 """Random sampling of the keys and operations of a history at which anomalies are injected."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from itertools import islice

@@ -2,10 +2,9 @@
 workload.
 """
 
-from __future__ import annotations
-
 from planc_runtime.history import History, Operation, Outcome
 from planc_vocabulary.phrases import plural
+lazy from planc_runtime.checkers.error_summary import most_common_error
 
 
 def reason_of(history: History, no_position: str) -> str:
@@ -13,8 +12,6 @@ def reason_of(history: History, no_position: str) -> str:
 
     An operation that never succeeded takes precedence over the property's default reason.
     """
-    from planc_runtime.checkers.error_summary import most_common_error
-
     succeeded = {operation.called for operation in history if operation.outcome is Outcome.OK}
     failed: dict[str, list[Operation]] = {}
     for operation in history:

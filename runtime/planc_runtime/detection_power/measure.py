@@ -2,8 +2,6 @@
 anomalies.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -21,12 +19,13 @@ from planc_runtime.detection_power.anomaly_types import (
 )
 from planc_runtime.detection_power.fast_consistency_checks import not_linearizable, not_sequential
 from planc_runtime.detection_power.generator_registry import InjectionMethod, method_of
-from planc_runtime.detection_power.history_prefixes import prefix_until
 from planc_runtime.history import History, Result, Verdict
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import whole_flows
 from planc_runtime.results.detection_power import KEY, DetectionCount, Power
 from planc_vocabulary.result_kinds import ResultKind
+lazy from planc_runtime.detection_power.history_prefixes import prefix_until
+lazy from planc_runtime.detection_power.inconclusive_reasons import reason_of
 
 MAX_ANOMALIES = 50
 """The maximum number of anomalies that are counted."""
@@ -64,8 +63,6 @@ def with_power(
         return verdict  # Every owed message is checked, and a run without one is inconclusive.
     method = method_of(name, history, options)
     if method is not None and (untested := verdict.data.get(UNTESTED)):
-        from planc_runtime.detection_power.inconclusive_reasons import reason_of
-
         reason = reason_of(history, method.no_position)
         summary = untested if isinstance(untested, str) else verdict.measured
         return replace(verdict, measured=f"{summary}, which is inconclusive: {reason}")
@@ -79,8 +76,6 @@ def with_power(
     data = {**verdict.data, KEY: power.data()}
     if power.detected:
         return replace(verdict, measured=f"{verdict.measured}; {power}", data=data)
-    from planc_runtime.detection_power.inconclusive_reasons import reason_of
-
     reason = str(power) if power.injected else reason_of(history, method.no_position)
     measured = f"{verdict.measured}, which is inconclusive: {reason}"
     kind = ResultKind.CHECK if power.injected else ResultKind.VACUOUS

@@ -4,8 +4,6 @@ The report is based on probes. Each network mode is tested with two hosts and ev
 fault, and the host faults are tested on a child process. The keys of the JSON format are stable.
 """
 
-from __future__ import annotations
-
 import json
 import platform
 import re

@@ -1,7 +1,5 @@
 """The part of `planc doctor` that needs no Linux, and its whole report on other systems."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -1,7 +1,5 @@
 """The points of a run at which a negative control can observe it, or inject its defect."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass

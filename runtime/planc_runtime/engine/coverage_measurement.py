@@ -4,8 +4,6 @@ Real processes are measured by their backend. Simulated nodes run in this proces
 measurement spans the whole scenario, and a simulated crash loses no data.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, nullcontext, suppress

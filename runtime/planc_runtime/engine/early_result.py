@@ -1,7 +1,5 @@
 """The way of a declared run that has gone ahead, from its own process to that of its scenario."""
 
-from __future__ import annotations
-
 import pickle
 from dataclasses import replace
 from pathlib import Path

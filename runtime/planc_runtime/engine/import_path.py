@@ -1,7 +1,5 @@
 """Computation of the `sys.path` entries from which the user's project modules are imported."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from pathlib import Path

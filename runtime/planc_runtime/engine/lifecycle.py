@@ -3,8 +3,6 @@
 However a scenario ends, its faults are healed, its resources are closed and its results are stored.
 """
 
-from __future__ import annotations
-
 import asyncio
 import traceback
 from collections.abc import Awaitable, Callable, Mapping
@@ -61,8 +59,13 @@ from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, is_judged
+lazy from planc_runtime.engine.explain.hang_traces import describe_hangs
+lazy from planc_runtime.engine.explain.hanging_nodes import hanging_nodes
+lazy from planc_runtime.engine.startup.environment_advice import environment_advice
+lazy from planc_runtime.engine.startup.project_remarks import add_remarks
+lazy from planc_runtime.engine.watches.hand_back_check import check_hand_back
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
     from planc_runtime.engine.startup.mock_server import MockServers
     from planc_runtime.engine.watches.crash_loops import CrashLoops
@@ -266,8 +269,6 @@ class Lifecycle:
         if any(each.service.restart.when != "no" for each in self.topology.nodes()):
             await self.crash_loops().check()
         if isinstance(world := self.topology.world, HandsBack):
-            from planc_runtime.engine.watches.hand_back_check import check_hand_back
-
             await check_hand_back(world, self.config.declaration, self.recorder, self.faults)
         if completed:
             await self.recovery.commands.verify_passes()
@@ -285,8 +286,6 @@ class Lifecycle:
 
     def _mention_project_files(self) -> None:
         if traits_of(self.topology.world.name).local_programs:
-            from planc_runtime.engine.startup.project_remarks import add_remarks
-
             add_remarks(self.recorder, self.topology, self.config)
         summary, names = self.recorder.summary, self.config.declaration.body.__globals__
         if is_judged(summary):
@@ -298,8 +297,6 @@ class Lifecycle:
             ScenarioVerdict.FAILED,
             ScenarioVerdict.INCONCLUSIVE,
         ):
-            from planc_runtime.engine.startup.environment_advice import environment_advice
-
             advice = environment_advice(self.topology.nodes(), self.config.root)
             self.recorder.accounts.context.extend(advice)
 
@@ -347,9 +344,5 @@ class Lifecycle:
         )
         if is_unread or summary.verdict in AS_EXPECTED or not self.topology.world.real_time:
             return
-        from planc_runtime.engine.explain.hanging_nodes import hanging_nodes
-
         if hung := hanging_nodes(self.topology.nodes(), summary, self.oplog.history.operations):
-            from planc_runtime.engine.explain.hang_traces import describe_hangs
-
             self.recorder.description.stacks = await describe_hangs(hung, self.config)

@@ -1,7 +1,5 @@
 """Data classes for the options of a scenario run and the identity of its pytest test."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -9,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.strategy import Strategy
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.run_ahead import RunAhead
     from planc_runtime.engine.stack_pool import StackPool
 

@@ -1,7 +1,5 @@
 """Builder of the `planc run` command line that reproduces a scenario run."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 

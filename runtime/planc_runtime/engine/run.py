@@ -3,8 +3,6 @@
 `attempts/` decides which runs those are.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterable, Mapping
@@ -31,6 +29,8 @@ from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.phrases import CutLists
 lazy from planc_runtime.engine.attempts.interruption import after_interrupt
 lazy from planc_runtime.engine.early_result import adopt, hand_over
+lazy from planc_runtime.engine.explain.failure_message import ScenarioFailed
+lazy from planc_runtime.engine.saved_findings import with_tags
 
 
 def run_scenario(
@@ -159,8 +159,6 @@ def _run_ahead(
 
 def _config_of(declaration: ScenarioDeclaration, options: Options, test: Test) -> ScenarioConfig:
     if declaration.all_tags:
-        from planc_runtime.engine.saved_findings import with_tags
-
         strategy = with_tags(options.strategy, declaration, ignore_xfail=options.ignore_xfail)
         options = replace(options, strategy=strategy)
     seed = first_seed(declaration, options) + test.repeat
@@ -190,6 +188,4 @@ def run_alone(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -
     if summary.skip:
         raise NotSupported(summary.backend, summary.because)
     if summary.verdict is not ScenarioVerdict.PASSED:
-        from planc_runtime.engine.explain.failure_message import ScenarioFailed
-
         raise ScenarioFailed(summary)

@@ -6,8 +6,6 @@ has gone ahead, or else executes it itself. Each state is the name of one file, 
 between the two processes.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from dataclasses import dataclass

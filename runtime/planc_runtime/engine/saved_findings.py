@@ -4,11 +4,8 @@ This is the only place where a tag changes a run. It turns them into fields of a
 finding of any release is judged by the rules with which it was found.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
-from planc_host import optional_parts
 from planc_runtime.engine.strategy import LONGEST_OVERTIME, Extension, Strategy
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.statements.actions import Step
@@ -16,6 +13,7 @@ from planc_runtime.session.request import ANY_CHECK
 from planc_vocabulary import hunt_faults
 from planc_vocabulary.failure_rates import UNCONFIRMED
 from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
+lazy from planc_runtime.hunt.wiring import interpreter_variant
 
 _NEVER_FAILED = (
     "this finding has never failed in a replay, so a pass does not show a fix; try `--repeat 50` "
@@ -67,7 +65,7 @@ def _in_rounds(strategy: Strategy, *, is_marked: bool) -> Strategy:
         strategy,
         wants_only_failures=True,
         takes_shortcuts=False,
-        interpreter=strategy.interpreter or optional_parts.hunt_interpreter,
+        interpreter=strategy.interpreter or interpreter_variant,
         # `xfail` on the scenario excuses only a run that has reached its checks.
         stop_at=strategy.stop_at if is_marked else ANY_CHECK,
         is_hurried=True,

@@ -1,7 +1,5 @@
 """The settings of one scenario run: its declaration, options, seed and paths."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections import Counter
@@ -29,7 +27,7 @@ from planc_vocabulary.additions import Added
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.faults.trigger_fallback import TriggerFallback
     from planc_runtime.history.operation import Operation
     from planc_runtime.interfaces.reply_class import ReplyClass

@@ -1,12 +1,11 @@
 """Naming, creation and cleanup of the folder that holds a scenario's output files."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
+lazy from concurrent.futures import ThreadPoolExecutor
 
 from planc_host.atomic_files import discard
 from planc_host.output_folders import file_name
@@ -151,8 +150,6 @@ def _unlink_many_files(top: Path) -> None:
     if not os.path.islink(top):
         for parent, _, names in os.walk(top):
             if len(names) >= _MANY_FILES:
-                from concurrent.futures import ThreadPoolExecutor
-
                 own = filter(listed_below(parent), names)
                 # RuntimeError means that the host allows no further thread.
                 with suppress(RuntimeError), ThreadPoolExecutor(_THREADS) as threads:

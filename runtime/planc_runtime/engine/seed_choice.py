@@ -1,7 +1,5 @@
 """The seed of a scenario, and whether it was found with an earlier simulator."""
 
-from __future__ import annotations
-
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.plan.scenario import ScenarioDeclaration

@@ -1,7 +1,5 @@
 """One run of a scenario on a backend, from its empty folder to its written summary."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections import Counter
@@ -12,7 +10,6 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from planc_host import optional_parts
 from planc_host.forked_call import in_parent
 from planc_host.held_stops import allowing_stops, hold_interrupt, hold_stops, is_stop_held
 from planc_host.platform_support import with_backend
@@ -64,7 +61,13 @@ from planc_vocabulary import run_budget
 from planc_vocabulary.io_steps import SQL_STATEMENTS
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
+lazy from planc_runtime.clients.sql.driver_addresses import without_redirections
+lazy from planc_runtime.engine.compose.compose_stacks import with_stacks
 lazy from planc_runtime.engine.coverage_measurement import CoverageMeasurement
+lazy from planc_runtime.engine.startup.withheld_builds import (
+    forbidding_old_files,
+    runs_code_outside,
+)
 
 
 def run_once(
@@ -178,7 +181,7 @@ class _Run:
         summary, notes, coverage = self._summary, self._notes, self._coverage
         try:
             if uses_compose(config.declaration.clusters):
-                config = optional_parts.with_stacks(config, notes.run_results)
+                config = with_stacks(config, notes.run_results)
             config = with_masked_progress(config)
             main = partial(_run_in_world, config, self._parameters, summary, notes)
             with (
@@ -241,8 +244,6 @@ def _settings_of(config: ScenarioConfig, seed: int, work: WorkFolder) -> Setting
 def _watching_old_outputs(config: ScenarioConfig) -> AbstractContextManager[None]:
     if config.builds.withheld is None:
         return nullcontext()
-    from planc_runtime.engine.startup.withheld_builds import forbidding_old_files, runs_code_outside
-
     if not runs_code_outside(config.declaration):
         return nullcontext()
     return forbidding_old_files(config.builds.withheld, config)
@@ -251,8 +252,6 @@ def _watching_old_outputs(config: ScenarioConfig) -> AbstractContextManager[None
 def _pinned_drivers(backend: str) -> AbstractContextManager[None]:
     if not traits_of(backend).local_programs:
         return nullcontext()
-    from planc_runtime.clients.sql.driver_addresses import without_redirections
-
     return without_redirections(kept=SECRETS.variables)
 
 

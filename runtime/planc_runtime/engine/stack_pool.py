@@ -4,8 +4,6 @@ The scenario's own stack has the number 1. It says how many stacks it can use, a
 says how the scenario has ended on each of them.
 """
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Sequence

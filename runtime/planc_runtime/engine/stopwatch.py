@@ -4,8 +4,6 @@ A run is always in one phase, which `ScenarioConfig.show_phase` announces. Code 
 within that phase says so with `spending` or `spends`.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Coroutine, Iterator
 from contextlib import contextmanager

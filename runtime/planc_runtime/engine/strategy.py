@@ -5,15 +5,13 @@ The defaults are those of `planc run`. `planc hunt` and `planc mutate` pass in t
 the engine never asks who has called it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import Enum, auto
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.control_hooks import ControlHooks
     from planc_runtime.plan.statements.actions import Step
 

@@ -1,7 +1,5 @@
 """Helpers for task groups that raise their first error instead of an exception group."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -5,8 +5,6 @@ starts, ends or pauses. It is undecided if a node is down, there is no leader, o
 status, and `eventually` then keeps waiting. The looks become a claim, for `judge/conditions.py`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import contextvars
@@ -22,11 +20,6 @@ from planc_runtime.engine.calls.target_node_resolver import failing_over
 from planc_runtime.engine.control_hooks import ControlHooks, InvariantCheck
 from planc_runtime.engine.judge.conditions import after_bound, ended_early, judge_condition
 from planc_runtime.engine.monitor.absences import Absences
-from planc_runtime.engine.monitor.condition_observation_coverage import (
-    describe_visibility,
-    unseen_role,
-    visible_times,
-)
 from planc_runtime.engine.monitor.condition_sampler import (
     Quiet,
     Sample,
@@ -63,8 +56,14 @@ from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
 from planc_runtime.results.summary import PartSummary, Reason
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
+lazy from planc_runtime.engine.monitor.condition_observation_coverage import (
+    describe_visibility,
+    unseen_role,
+    visible_times,
+)
+lazy from planc_runtime.engine.monitor.role_readings import describe_roles
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
 
 _CALL_RETRY_INTERVAL = 0.1
@@ -419,9 +418,6 @@ class Conditions:
 def role_readings(
     condition: Any, roles: Iterable[tuple[str, str]], context: EvalContext, recorder: Recorder
 ) -> list[str]:
-    # Imported late, because a run that passes does not need it.
-    from planc_runtime.engine.monitor.role_readings import describe_roles
-
     return describe_roles(condition, roles, context, recorder.config)
 
 

@@ -1,7 +1,5 @@
 """The private folder of one run of a scenario, and the move of its masked files to the reports."""
 
-from __future__ import annotations
-
 import errno
 import json
 import os

@@ -1,7 +1,5 @@
 """Registry that tracks the injected faults and heals them when their block or scenario ends."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from contextlib import AbstractContextManager, nullcontext

@@ -4,14 +4,12 @@ The world holds the node at the step while the fault is injected as any other is
 never comes is recorded as skipped, which makes its scenario inconclusive.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field, replace
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.faults.capability_checks import needed_by, require
@@ -32,9 +30,7 @@ from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_vocabulary.faults import CRASHES, DOWN_KINDS, FAULTS, HOOKS
 from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.phrases import first_few, plural
-
-if TYPE_CHECKING:
-    from planc_runtime.faults.trigger_fallback import TriggerFallback
+lazy from planc_runtime.faults.trigger_fallback import TriggerFallback
 
 STEP_TIMEOUT = 5.0
 """Seconds that `heal` and the end of a block without a duration wait for a step."""

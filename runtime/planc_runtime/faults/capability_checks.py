@@ -1,7 +1,5 @@
 """Check that the backend supports each kind of fault that a scenario uses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -13,6 +11,7 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_vocabulary.faults import FAULTS, HOOKED_FAULTS, HOOKS, ON_PORT, hook_for
 from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.scenario_facts import Feature
+lazy from planc_vocabulary.spellings import name_of
 
 CAPABILITIES = {
     kind: definition.capability
@@ -37,8 +36,6 @@ def require(kind: str, world: World) -> None:
     capability = CAPABILITIES.get(kind)
     if capability is None or capability in world.capabilities:
         return
-    from planc_vocabulary.spellings import name_of  # Only this error needs it.
-
     options = {ON_PORT: "limit a fault to one port", AT_STEP: "trigger a fault by a step"}
     fault_name = options.get(kind, name_of(kind))
     reason = world.missing.get(capability) if isinstance(world, ReportsMissing) else None

@@ -1,7 +1,5 @@
 """Division of a fault between its nodes, so that some of them can be healed before the others."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from random import Random

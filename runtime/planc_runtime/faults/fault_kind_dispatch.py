@@ -1,7 +1,5 @@
 """Dispatch from each kind of fault to the function that applies it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from random import Random
@@ -20,6 +18,9 @@ from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.declarations.entities import Hook
 from planc_runtime.plan.statements.actions import Fault
 from planc_vocabulary.faults import FAULTS, HOOKED_FAULTS, KILLING_FAULTS
+lazy from planc_runtime.faults.hang_ups import hang_up
+lazy from planc_runtime.faults.host_faults import apply_host_fault, choose_outcome
+lazy from planc_runtime.faults.moving_names import move_name
 
 
 async def apply_fault(
@@ -65,20 +66,14 @@ async def _apply(
                 nodes, partial(process_faults.signal, topology=topology, name=name)
             )
         case "lose_unsynced":
-            from planc_runtime.faults.host_faults import choose_outcome
-
             pattern = targets.amounts.get("pattern")
             chosen = choose_outcome(fault.kind, targets.amounts, topology, rng)
             return await process_faults.on_each(
                 nodes, lambda node: process_faults.lose_unsynced(node, topology, pattern, chosen)
             )
         case "move_name":
-            from planc_runtime.faults.moving_names import move_name
-
             return [move_name(str(targets.amounts["pattern"]), nodes, topology.moving_names)]
         case "hang_up":
-            from planc_runtime.faults.hang_ups import hang_up
-
             return hang_up(targets, fault.port, topology)
         case "cut_silently":
             # Each node has its own handle, so that healing one cuts no new connection of another.
@@ -88,8 +83,6 @@ async def _apply(
             return await link_faults.impair(fault, targets, topology, rng)
         case kind if FAULTS[kind].category == "byzantine":
             return await _apply_byzantine_fault(fault.kind, nodes)
-    from planc_runtime.faults.host_faults import apply_host_fault
-
     return [
         await apply_host_fault(fault.kind, node, targets.amounts, topology, rng) for node in nodes
     ]

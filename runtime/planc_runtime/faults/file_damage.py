@@ -3,8 +3,6 @@
 A new kind needs a row in `planc_vocabulary.faults` and a function here.
 """
 
-from __future__ import annotations
-
 from random import Random
 
 from planc_runtime.interfaces.backend import Damage

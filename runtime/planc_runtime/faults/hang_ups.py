@@ -1,7 +1,5 @@
 """The fault that makes planc's clients hang up on a node. `clients.routing.hang_ups` times it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

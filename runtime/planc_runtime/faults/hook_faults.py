@@ -1,7 +1,5 @@
 """Injection of the faults that a plan defines as commands or requests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from typing import Any

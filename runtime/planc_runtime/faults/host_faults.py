@@ -1,7 +1,5 @@
 """Injection of clock, disk, resource and DNS faults on a node's host."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from random import Random
 from typing import Any
@@ -22,6 +20,7 @@ from planc_runtime.interfaces.backend import (
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
 from planc_vocabulary.disk_outcomes import ChosenOutcome, DiskOutcome, list_outcomes, parse_outcome
 from planc_vocabulary.faults import FAULTS
+lazy from planc_runtime.faults.file_damage import DAMAGES
 
 DISKS = frozenset({"fill_disk", "slow_disk", "fail_fsync"})
 
@@ -48,8 +47,6 @@ async def apply_host_fault(
     if kind == "flip_bits" and isinstance(world, HasDisks):
         pattern, count = str(amounts["pattern"]), int(amounts["count"])
         return CallbackHandle(await world.flip_bits(name, pattern, count))
-    from planc_runtime.faults.file_damage import DAMAGES
-
     if kind in DAMAGES and isinstance(world, DamagesFiles):
         damage = DAMAGES[kind]
         return CallbackHandle(await world.damage_files(name, str(amounts["pattern"]), damage, rng))

@@ -1,12 +1,10 @@
 """The interfaces through which fault injection uses the running scenario."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from random import Random
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.statement_completion_tracker import StatementOccurrence
@@ -17,11 +15,9 @@ from planc_runtime.plan.statements.upgrades import Upgrade
 from planc_runtime.plan.statements.variables import Assignment
 from planc_runtime.plan.values.nodeset import NodeView
 from planc_runtime.plan.values.scope import Scope
-
-if TYPE_CHECKING:
-    from planc_runtime.faults.hang_up_switches import Switches
-    from planc_runtime.faults.moving_names import MovingName
-    from planc_runtime.faults.reply_cuts import ReplyCuts
+lazy from planc_runtime.faults.hang_up_switches import Switches
+lazy from planc_runtime.faults.moving_names import MovingName
+lazy from planc_runtime.faults.reply_cuts import ReplyCuts
 
 
 class FaultTopology(Protocol):

@@ -1,7 +1,5 @@
 """Injection of network faults, such as partitions, delay and loss, on the links between hosts."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence

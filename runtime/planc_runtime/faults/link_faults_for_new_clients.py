@@ -3,8 +3,6 @@
 A fault of a node's links also affects the clients of a load that starts later.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection
 from dataclasses import dataclass, field, replace

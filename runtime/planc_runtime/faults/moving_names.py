@@ -1,7 +1,5 @@
 """DNS names that resolve to one node, and move with a role or by `move alias`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Injection of the faults of pods: deletion, eviction and node drain."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

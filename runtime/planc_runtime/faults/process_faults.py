@@ -1,7 +1,5 @@
 """Injection of process faults on nodes: crash, stop, start, pause, signal and power loss."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from functools import partial

@@ -4,8 +4,6 @@ A body without a length ends with its connection, so a client cannot see that su
 it. planc's own clients ask this record instead.
 """
 
-from __future__ import annotations
-
 import mmap
 from collections.abc import Callable, Iterable
 

@@ -4,8 +4,6 @@ A statement gets an entry as soon as it is known to be due. The entry is either 
 a reason why it was not. Any entry with a reason makes the scenario inconclusive.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 

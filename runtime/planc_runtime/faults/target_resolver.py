@@ -1,7 +1,5 @@
 """Resolution of the nodes that a fault targets, and of its parameters, at injection time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

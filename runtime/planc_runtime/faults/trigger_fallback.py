@@ -9,8 +9,6 @@ copy that is renamed to the named file count, and the rare ones with the same ve
 name. If a start makes no step, the fault comes after it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Protection of work that must not be left half done, such as injecting or healing a fault."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine
 from contextlib import suppress

@@ -15,8 +15,6 @@ With `--once`, the process itself becomes the only session, and writes no status
 it first of all, so that the imports of the command and of the session run on two CPUs.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import gc
@@ -30,12 +28,19 @@ import sys
 from pathlib import Path
 from types import SimpleNamespace
 
-from planc_host import optional_parts
+lazy import pytest
+
+from planc_host.dataclass_cache import cache_dataclasses
+from planc_host.lazy_imports import loaded_names
 from planc_host.startup_tuning import ONCE_OPTION, postpone_collections
 from planc_host.system_calls.messages import receive_with_descriptors
 from planc_host.system_calls.processes import STOP_SIGNALS
 from planc_runtime.session.request import REQUEST_OPTION, ForkRequest, SessionRequest
 lazy from planc_runtime.backends.sim.backend import SimBackend
+lazy from planc_runtime.checkers.measures.registry import implementations
+lazy from planc_runtime.forkserver.single_scenario_runner import run_direct
+lazy from planc_runtime.report.html import compile_templates
+lazy from planc_runtime.results.json_record import build_validators
 
 PRELOADED = (
     "pytest",
@@ -60,6 +65,9 @@ PRELOADED = (
     "planc_runtime.results.failure_points",
     "planc_runtime.results.merge",
     "planc_runtime.forkserver.single_scenario_runner",
+    # `planc mutate --controls` starts a session for each defect, and a hunt for each trial.
+    "planc_runtime.mutate.wiring",
+    "planc_runtime.hunt.trial_strategy",
 )
 _IN_EVERY_SESSION = (
     "pytest",
@@ -74,6 +82,11 @@ _OTHER_PLUGINS = (
 )  # fmt: skip
 _FIRST_SPARE = 64
 """The first number for temporary copies of descriptors while they are renumbered."""
+
+
+def __dir__() -> list[str]:
+    """Keep pytest from loading the lazy imports while it searches this plug-in for fixtures."""
+    return loaded_names(globals())
 
 
 class ForkServer:
@@ -184,15 +197,8 @@ def _renumber_descriptors(descriptors: list[int], numbers: list[int]) -> None:
 
 def prepare() -> None:
     """Import everything that sessions need, and let them share compiled code."""
-    from planc_runtime.checkers.measures.registry import implementations
-    from planc_runtime.report.html import compile_templates
-    from planc_runtime.results.json_record import build_validators
-
     for name in PRELOADED:
         importlib.import_module(name)
-    # `planc mutate --controls` starts a session for each defect.
-    optional_parts.control_strategy.load()
-    optional_parts.trial_strategy.load()
     _preload_pytest_plugins()
     compile_templates()
     build_validators()
@@ -222,6 +228,7 @@ def _session_request(arguments: list[str]) -> SessionRequest:
 
 
 def main() -> None:
+    cache_dataclasses("session")
     requests = socket.socket(fileno=int(sys.argv[1]))
     # `python -m pytest` also puts the working directory first on the path.
     sys.path[0] = os.getcwd()
@@ -238,12 +245,8 @@ def main() -> None:
         gc.enable()
         arguments = ForkServer(requests).serve()
     if arguments is not None:
-        import pytest
-
         request = _session_request(arguments)
         if request.direct:
-            from planc_runtime.forkserver.single_scenario_runner import run_direct
-
             run_direct(request, Path(arguments[-1]))
         sys.argv[:] = ["pytest", *arguments]
         pytest.hookimpl(tryfirst=True)(pytest_unconfigure)

@@ -7,14 +7,11 @@ same progress line that the plug-in writes.
 A hunt uses it once `pytest_plugin.exact_trial` has found that the project does not need pytest.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, NoReturn
 
-from planc_host import optional_parts
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
 from planc_runtime.plan.scenario import DECLARATION
@@ -25,6 +22,7 @@ from planc_runtime.pytest_plugin.shared_host import run_in_turn
 from planc_runtime.results.progress_messages import Notice, ScenarioResult, encode
 from planc_runtime.results.session_ledger import LEDGER
 from planc_runtime.session.request import SessionRequest
+lazy from planc_runtime.hunt.trial_strategy import trial_strategy
 
 
 def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
@@ -52,7 +50,7 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
         run_id=request.run_id,
         allow_hosts=tuple(request.allow_hosts),
         progress=None if request.backend == "sim" else report_builds,
-        strategy=optional_parts.trial_strategy(request),
+        strategy=trial_strategy(request),
     )
     module = import_generated(module_path.resolve())
     name = [each for each in vars(module) if each.startswith("test_")][-1]

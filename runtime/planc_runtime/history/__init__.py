@@ -4,8 +4,6 @@ A history is a checker's only input. It is recorded during the scenario, stored 
 operation, and can be checked again later from that file alone.
 """
 
-from __future__ import annotations
-
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict

@@ -4,8 +4,6 @@ A line protocol returns a set as the string `1 2 3`, and a service may call its 
 Treating either result as an empty set would falsely report that a healthy system lost everything.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Mapping, Sequence

@@ -5,8 +5,6 @@ cause garbage collection pauses in the load generator. Invocations and completio
 separately, with their numbers packed into bytes and their other fields in a flat list.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Callable, Iterator
 from struct import Struct

@@ -1,7 +1,5 @@
 """The History class, which records operations during a run and provides them to checkers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from math import inf
 from operator import attrgetter

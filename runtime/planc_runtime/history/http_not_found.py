@@ -11,8 +11,6 @@ Only a request that names something can find it absent. A 404 for a fixed URL is
 one that the engine has marked because the key had been written.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

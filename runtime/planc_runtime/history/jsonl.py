@@ -4,8 +4,6 @@ Keys have a fixed order and empty ones are kept, so two runs of one seed can be 
 byte and `jq` can extract a column.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from decimal import Decimal
 from typing import Any

@@ -5,8 +5,6 @@ another tool, an older release or an incomplete download. A string in place of a
 checker crash or, worse, return a wrong verdict.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Mapping
 from math import isfinite

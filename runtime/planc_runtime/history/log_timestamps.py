@@ -4,8 +4,6 @@ The engine records each log's size at every poll in `arrivals.jsonl`. A line's t
 poll at which it was complete. Logs from other sources have no such records.
 """
 
-from __future__ import annotations
-
 import bisect
 import json
 from dataclasses import dataclass, field

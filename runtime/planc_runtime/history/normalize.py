@@ -5,8 +5,6 @@ A normalized operation has the standard verb in `f` and its arguments in standar
 that one.
 """
 
-from __future__ import annotations
-
 from planc_runtime.history.collection_type_inference import (
     ADDS,
     COUNTS,

@@ -1,7 +1,5 @@
 """The Operation record: a client's request, its result and its timestamps."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any

@@ -3,8 +3,6 @@
 An entry's kind is stored in `extra`, so a history without flows and streams has none.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

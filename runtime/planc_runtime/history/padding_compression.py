@@ -5,8 +5,6 @@ would produce a gigabyte. It is lossless: in a corrupted value, only the padding
 corruption is encoded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 from typing import Any

@@ -1,7 +1,5 @@
 """The scrapes of one Prometheus metric on one node."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ A client takes a new process number after an unknown outcome, but what it has wr
 binds it. The links are stored beside the history.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from pathlib import Path

@@ -3,8 +3,6 @@
 As objects, a reply takes six times the size of its text, and most checks never look at it.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import pickle

@@ -4,8 +4,6 @@ intervals.
 Inconclusive is never a pass.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum

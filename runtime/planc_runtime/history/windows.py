@@ -18,8 +18,6 @@ The gap between "during" and "outside" is deliberate. The settling period counts
 behaviour under faults nor as normal behaviour.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field

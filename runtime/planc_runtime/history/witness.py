@@ -1,7 +1,5 @@
 """The account of a violation: one operation, the answers about it, and what the replicas hold."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from enum import StrEnum
 

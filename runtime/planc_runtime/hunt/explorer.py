@@ -1,7 +1,5 @@
 """What the interpreters that continue an `Exploration` have in common."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator, Mapping
 from pathlib import Path
 from typing import Any

@@ -4,8 +4,6 @@ They belong to inserts, compactions, checkpoints, rotations, timers, stops and c
 are the same point if they have the same name and the same neighbours.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import NamedTuple

@@ -4,8 +4,6 @@ The scenario has the statements that the trials will have, so their steps come i
 Each `mark "PHASE"` or `mark "PHASE: NODE"` begins a trace at the next statement.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
 from typing import Any

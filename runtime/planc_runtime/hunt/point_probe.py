@@ -1,7 +1,5 @@
 """The probe that traces one operation or one recovery, and injects a fault at one of its steps."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math

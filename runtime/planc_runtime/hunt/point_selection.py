@@ -4,8 +4,6 @@ Health checks, heartbeats and pollers make steps too. A step that the idle clust
 the operation only if it carries the operation's value, or precedes the response in every trace.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ follow. Here a check first waits until it holds, and is then watched for `Option
 When trials share a cluster, the checks of the later ones do the watching.
 """
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, replace
 from typing import Any

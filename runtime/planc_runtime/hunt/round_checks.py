@@ -5,8 +5,6 @@ A check that a late duplicate could still fail stays open, until the same check 
 holds after its bound. Asking between the rounds would disturb an idle service, and see faults.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from math import inf
 from typing import Any

@@ -5,8 +5,6 @@ plan's checks. The first iterations trace that operation, each later one is a tr
 applies the whole bounds of the checks. Any violation ends the run, and the hunt judges it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import AsyncIterator, Generator, Iterator, Mapping, Sequence

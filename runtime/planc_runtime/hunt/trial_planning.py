@@ -4,8 +4,6 @@ A few crashes that leave a file unfinished come first. The order is then breadth
 gets one fault before any gets a second.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """The strategy of a trial of `planc hunt`, which tells the engine what the hunt needs of it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -10,6 +8,7 @@ from planc_runtime.engine.strategy import LONGEST_OVERTIME, Extension, OnlyRun, 
 from planc_runtime.hunt.wiring import interpreter_variant
 from planc_runtime.session.request import ANY_CHECK, SessionRequest
 from planc_vocabulary.io_steps import AT_STEP
+lazy from planc_runtime.results.failure_points import Exploration
 
 
 def trial_strategy(request: SessionRequest) -> Strategy:
@@ -42,8 +41,6 @@ def _stopping_at(line: int, strategy: Strategy) -> Strategy:
 
 def _at_points(exploration: Path, strategy: Strategy) -> Strategy:
     """The interpreter injects the faults, and checks the recovery after each."""
-    from planc_runtime.results.failure_points import Exploration
-
     faults = Exploration.read(exploration).assignment.faults
     return replace(
         strategy,

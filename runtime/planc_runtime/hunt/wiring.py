@@ -1,7 +1,5 @@
 """Construction of the variant of the interpreter that a hunt needs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 
@@ -12,6 +10,12 @@ from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements
 from planc_vocabulary.hunt_faults import IN_ROUNDS
+lazy from planc_runtime.hunt.load_tracer import LoadTracer
+lazy from planc_runtime.hunt.point_probe import PointProbe
+lazy from planc_runtime.hunt.quick_checks import QuickChecks
+lazy from planc_runtime.hunt.round_checks import RoundChecks
+lazy from planc_runtime.hunt.trial_loop import TrialLoop
+lazy from planc_runtime.results.failure_points import Exploration
 
 
 def interpreter_variant(
@@ -26,11 +30,6 @@ def interpreter_variant(
     """See `QuickChecks` for `watch`."""
     # Each trial is a new process, so it imports only its own variant.
     if (exploration := run.config.strategy.journal) is not None:
-        from planc_runtime.hunt.load_tracer import LoadTracer
-        from planc_runtime.hunt.point_probe import PointProbe
-        from planc_runtime.hunt.trial_loop import TrialLoop
-        from planc_runtime.results.failure_points import Exploration
-
         probe = PointProbe(
             run.topology,
             run.context,
@@ -45,9 +44,5 @@ def interpreter_variant(
         explorer_of: Callable[..., Interpreter] = LoadTracer if is_load else TrialLoop
         return partial(explorer_of, probe, recovery, exploration, watch, checks.cross_service())
     if IN_ROUNDS in run.config.declaration.all_tags:
-        from planc_runtime.hunt.round_checks import RoundChecks
-
         return partial(RoundChecks, recovery, watch, checks.cross_service())
-    from planc_runtime.hunt.quick_checks import QuickChecks
-
     return partial(QuickChecks, watch, checks.cross_service())

@@ -9,8 +9,6 @@ capability ends the scenario with a reason and never causes an error. The capabi
 those of the compiler's tables (planc.vocabulary).
 """
 
-from __future__ import annotations
-
 import contextvars
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -30,10 +28,10 @@ from planc_runtime.interfaces.fault_rules import (
 )
 from planc_runtime.interfaces.node import Launch, Node
 from planc_vocabulary.run_budget import RunBudget
+lazy from planc_vocabulary.disk_outcomes import ChosenOutcome
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.interfaces.setups import SetupStep
-    from planc_vocabulary.disk_outcomes import ChosenOutcome
 
 
 PROGRAM_PREFIX: contextvars.ContextVar[tuple[str, ...]] = contextvars.ContextVar(

@@ -1,7 +1,5 @@
 """Protocol-independent interfaces of the client connections that send operations to nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol, runtime_checkable

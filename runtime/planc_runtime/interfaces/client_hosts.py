@@ -1,7 +1,5 @@
 """Interfaces through which the engine observes a test command, and diverts it from its cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from contextlib import AbstractContextManager
 from typing import NamedTuple, Protocol, runtime_checkable

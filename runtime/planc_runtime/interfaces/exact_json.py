@@ -1,7 +1,5 @@
 """JSON for the values of a plan and of a system, in which a number keeps every digit."""
 
-from __future__ import annotations
-
 import json
 from decimal import Decimal
 from typing import Any

@@ -1,7 +1,5 @@
 """A request and the start of its response, as a failure quotes them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Interfaces of nodes that something other than planc starts and restarts, and of their world."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum

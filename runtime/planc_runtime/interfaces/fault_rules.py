@@ -4,8 +4,6 @@ A rule applies until its handle is healed. The default of every field means "no 
 are in seconds, probabilities in 0..1, rates in bits per second, and sizes in bytes.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
@@ -13,7 +11,7 @@ from dataclasses import dataclass, field
 from functools import cache, reduce
 from typing import TYPE_CHECKING, Any
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_vocabulary.disk_outcomes import DiskOutcome
 
 Pairs = Set[tuple[str, str]]

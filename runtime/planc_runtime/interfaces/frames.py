@@ -1,7 +1,5 @@
 """Framing of the messages that planc's event loops exchange: each follows its length."""
 
-from __future__ import annotations
-
 import struct
 from asyncio import StreamReader
 

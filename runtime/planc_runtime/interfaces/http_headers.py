@@ -1,7 +1,5 @@
 """Mapping type for the headers of a request or a response, as test plans read them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

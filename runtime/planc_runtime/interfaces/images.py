@@ -1,7 +1,5 @@
 """Optional interfaces of a backend that builds and pulls images, and of its nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path

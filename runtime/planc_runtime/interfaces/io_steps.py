@@ -16,8 +16,6 @@ ordinary fault and then release the node:
 Nodes must be instrumented before they start, so `Settings.faults` has to contain `AT_STEP`.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping, Sequence, Set

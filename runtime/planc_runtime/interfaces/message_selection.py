@@ -1,7 +1,5 @@
 """The choice of the messages between nodes to keep, for a scenario's folder and for its page."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Formatter of one-line summaries of network payloads, such as an HTTP request line or status."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

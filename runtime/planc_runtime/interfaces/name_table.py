@@ -1,7 +1,5 @@
 """Table of the DNS names of a test network and their IPv4 addresses."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

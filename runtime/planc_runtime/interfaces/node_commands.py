@@ -1,7 +1,5 @@
 """Interface of worlds whose nodes have files of their own, so that commands run inside them."""
 
-from __future__ import annotations
-
 import contextvars
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Enumeration of the outcomes of a client operation: ok, failed or unknown."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

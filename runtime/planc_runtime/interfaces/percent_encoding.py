@@ -1,7 +1,5 @@
 """The characters that each part of a URL leaves unescaped. Redaction must know the same forms."""
 
-from __future__ import annotations
-
 import re
 from urllib.parse import quote
 

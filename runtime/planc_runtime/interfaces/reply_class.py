@@ -4,8 +4,6 @@ The outcome says whether an operation took effect. The class says why, in terms 
 for every protocol. The `error` of a reply is for people, and decides nothing.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from planc_runtime.interfaces.operation_outcome import Outcome

@@ -1,7 +1,5 @@
 """The interface of worlds that confine programs, such as those with the setting `sandbox`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple, Protocol, runtime_checkable

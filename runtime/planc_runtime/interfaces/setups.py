@@ -1,7 +1,5 @@
 """What a backend must know to replace a service's `setup` command by a copy of its result."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass

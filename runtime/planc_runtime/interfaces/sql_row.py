@@ -1,7 +1,5 @@
 """Type for one row of an SQL query result, as test plans read it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -13,8 +13,6 @@ SQLite runs inside the service, so its SQL is not visible. Each of its write tra
 a `BEGIN`, which can be held before it has the lock, and a `COMMIT` that changes and commits.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from typing import Protocol, runtime_checkable

@@ -4,8 +4,6 @@ It accepts any text. A string or a comment that is never closed ends with the te
 statement may have been cut short.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from enum import Enum

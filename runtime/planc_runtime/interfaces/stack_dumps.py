@@ -1,7 +1,5 @@
 """The optional capability of a node to show what its threads are doing."""
 
-from __future__ import annotations
-
 from typing import NamedTuple, Protocol, runtime_checkable
 
 from planc_vocabulary.source_languages import Language

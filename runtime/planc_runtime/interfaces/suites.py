@@ -1,7 +1,5 @@
 """Interfaces through which the engine runs a test command as a load, and checks its recovery."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any, Protocol
 

@@ -4,8 +4,6 @@ A generated module may put expressions in the fields of these types. The engine 
 before a world sees them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path

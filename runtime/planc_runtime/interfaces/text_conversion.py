@@ -4,8 +4,6 @@ output.
 If a value were sent in one form and compared in another, a correct response would look wrong.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, Self
 

@@ -2,8 +2,6 @@
 background.
 """
 
-from __future__ import annotations
-
 from typing import Protocol, runtime_checkable
 
 from planc_runtime.interfaces.fault_evidence import Evidence

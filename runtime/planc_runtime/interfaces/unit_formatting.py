@@ -1,7 +1,5 @@
 """Formatting of measured quantities, such as durations and sizes, with their units."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 from planc_runtime.interfaces.text_conversion import number_text

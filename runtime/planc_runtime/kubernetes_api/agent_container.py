@@ -1,7 +1,5 @@
 """The ephemeral containers of the fault agents, and the faults that need each kind."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any, Literal

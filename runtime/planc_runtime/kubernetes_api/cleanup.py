@@ -4,8 +4,6 @@ The runner pod does this when the command ends or dies, the command does it if t
 and `planc kubernetes clean` does it if both were. Every step can be repeated.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from planc_runtime.kubernetes_api.client import Client

@@ -1,7 +1,5 @@
 """Client for the Kubernetes API, bound to one namespace and one event loop."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator, Callable, Sequence
 from contextlib import aclosing
 from dataclasses import dataclass

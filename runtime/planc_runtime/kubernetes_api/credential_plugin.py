@@ -4,8 +4,6 @@ kubernetes_asyncio has one too, but it hides the plug-in's prompts, resolves its
 working directory, and passes no cluster information. A plug-in's output is never quoted.
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

@@ -1,7 +1,5 @@
 """The address and credentials of an API server, from a kubeconfig context or a service account."""
 
-from __future__ import annotations
-
 import logging
 import os
 import ssl
@@ -10,6 +8,13 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
+
+lazy from kubernetes_asyncio.client import Configuration
+lazy from kubernetes_asyncio.config.kube_config import (
+    ConfigNode,
+    KubeConfigLoader,
+    KubeConfigMerger,
+)
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.kubernetes_api.credential_plugin import (
@@ -56,9 +61,6 @@ def service_account_credentials() -> Credentials:
 
 async def context_credentials(context: str) -> Credentials:
     """Return the credentials of a named context. The current context is never used."""
-    from kubernetes_asyncio.client import Configuration
-    from kubernetes_asyncio.config.kube_config import ConfigNode, KubeConfigLoader, KubeConfigMerger
-
     # The library's messages quote whole kubeconfig entries, so neither its log nor the text of
     # its exceptions is shown.
     logging.getLogger("kubernetes_asyncio").setLevel(logging.CRITICAL)

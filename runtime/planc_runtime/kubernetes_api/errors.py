@@ -1,7 +1,5 @@
 """Errors of the Kubernetes API, as messages for the user that name the cause and the fix."""
 
-from __future__ import annotations
-
 import re
 
 from planc_runtime.errors import CannotRun

@@ -4,8 +4,6 @@ The first byte of each binary message names its channel. Channel 3 carries a fin
 the exit code. Version 5 of the protocol adds the message that closes the input alone.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Detection of the settings that give a pod access to its node."""
 
-from __future__ import annotations
-
 from planc_runtime.errors import CannotRun
 from planc_runtime.kubernetes_api.resources import Object
 from planc_runtime.kubernetes_api.settings import RunSettings

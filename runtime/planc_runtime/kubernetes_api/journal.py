@@ -6,8 +6,6 @@ Whoever can write the ConfigMap could make an administrator's clean-up act for t
 can only uncordon nodes, patch workloads of the namespace, and delete objects that a run labelled.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import time

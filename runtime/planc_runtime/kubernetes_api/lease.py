@@ -1,7 +1,5 @@
 """The Lease that allows one run per namespace. It expires unless its holder renews it."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from contextlib import suppress

@@ -4,8 +4,6 @@ An ephemeral container has no limit of its own. When the pod reaches its limit, 
 largest process, which is the server.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Collection

@@ -1,7 +1,5 @@
 """The table of permissions. The shipped Role, the dry run and RBAC errors all read it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from typing import Literal

@@ -1,19 +1,17 @@
 """The policy in kubectl's preferences file, kuberc, on which credential plug-ins may run."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path
 from typing import Any
+
+lazy import yaml
 
 from planc_runtime.errors import CannotRun
 
 
 def require_permission(program: str) -> None:
     """Raise CannotRun if the policy forbids a program, or cannot be understood."""
-    import yaml
-
     named = os.environ.get("KUBERC")
     if named == "off" or os.environ.get("KUBECTL_KUBERC", "").lower() == "false":
         return

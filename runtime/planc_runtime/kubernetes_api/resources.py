@@ -1,7 +1,5 @@
 """The resource types of the Kubernetes API that planc uses, and their URL paths."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import quote

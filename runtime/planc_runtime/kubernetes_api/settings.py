@@ -1,7 +1,5 @@
 """The settings of a run as the runner pod sees them, and the ownership of its objects."""
 
-from __future__ import annotations
-
 import json
 import os
 from dataclasses import asdict, dataclass

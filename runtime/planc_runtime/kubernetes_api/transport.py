@@ -1,7 +1,5 @@
 """HTTP transport to the API server: authentication, retries and the translation of errors."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """A watch that survives lost connections and the expiry of its resource version."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator, Mapping

@@ -3,8 +3,6 @@
 Forking is necessary because the operations of a plan are bound to functions that cannot be pickled.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import gc

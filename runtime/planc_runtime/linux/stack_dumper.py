@@ -4,8 +4,6 @@ Go and Python exit when they have done so, and the other processes may stay stop
 must be killed afterwards. The privileged container of the `docker` backend runs this module too.
 """
 
-from __future__ import annotations
-
 import os
 import resource
 import signal

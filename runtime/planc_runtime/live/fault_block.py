@@ -4,8 +4,6 @@ The test proves something only if it sends a request while the fault is active, 
 here.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 from dataclasses import dataclass, field

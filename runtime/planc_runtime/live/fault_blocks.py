@@ -1,7 +1,5 @@
 """The open `with fault` blocks of a test, which its traffic is credited to."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Feed of the states, logs and exits of a held cluster's nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import Callable

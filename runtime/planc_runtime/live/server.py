@@ -1,7 +1,5 @@
 """The cluster's end of the channel to the command. See `remote.tunnel`."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import socket

@@ -1,7 +1,5 @@
 """Execution of single statements on a held cluster, and the judgement of their results."""
 
-from __future__ import annotations
-
 import ast
 import asyncio
 import linecache

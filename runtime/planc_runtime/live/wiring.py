@@ -1,7 +1,5 @@
 """Construction of the server that keeps a cluster up after its verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Gate that tells a deliberate defect whether the condition to which it is restricted holds."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Hashable
 from contextlib import asynccontextmanager

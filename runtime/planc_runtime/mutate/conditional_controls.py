@@ -4,8 +4,6 @@ A condition concerns a scenario only if the scenario sets it up, with several cl
 with a restart under load. The counts are those of the verdict (`engine.judge.exposure`).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Derivation of the deliberate defects that a test command must detect."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_runtime.mutate.detection_requirement_types import (

@@ -10,8 +10,6 @@ meanwhile. Reading it on another node, or `same(...)` of nodes, needs `isolated-
 response, status or role after a fault needs `no-recovery`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any

@@ -4,8 +4,6 @@ The defects of `appears` act on the operation that it names. `false-failures` ne
 is not tried with `per`.
 """
 
-from __future__ import annotations
-
 from planc_runtime.mutate.detection_requirement_types import (
     CheckedPart,
     Requirement,

@@ -1,7 +1,5 @@
 """Derivation of the deliberate defects that an `expect` in a flow must detect."""
 
-from __future__ import annotations
-
 from itertools import dropwhile
 
 from planc_runtime.engine.control_hooks import FlowCheck

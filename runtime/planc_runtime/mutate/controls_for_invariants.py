@@ -4,8 +4,6 @@ One that reads the status or the role of nodes needs `wrong-status`. One that re
 or `ready` needs `brief-crash`, if one of its nodes runs at its end. Neither requirement is shared.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

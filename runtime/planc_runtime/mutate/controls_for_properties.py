@@ -2,8 +2,6 @@
 detect.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from typing import Any
@@ -43,6 +41,7 @@ from planc_vocabulary.controls.conditions import CONDITIONS, RESTART
 from planc_vocabulary.controls.controls_by_property import PROPERTY_CONTROLS
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.measures import MEASURES_BY_LABEL, MeasureControls
+lazy from planc_runtime.mutate.controls_for_cross_service import cross_service_requirements
 
 _EXPECTS_VIOLATION = Requirements(exempt="it expects a violation, which a defect cannot remove")
 _NO_LOST_WRITES = "no-lost-writes"
@@ -89,10 +88,6 @@ class Derivation:
             case NotSlower(measure=Measure() as measure):
                 return self._baseline(measure, expectation.by, window)
             case Appears() | Agrees():
-                from planc_runtime.mutate.controls_for_cross_service import (
-                    cross_service_requirements,
-                )
-
                 return cross_service_requirements(expectation, self._run)
             case IllegalRefused():
                 lines = self._calls.explorations

@@ -1,7 +1,5 @@
 """Data types that state which deliberate defect (negative control) an expectation must detect."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_runtime.history.windows import Intervals, Timeline, Window, WindowKind

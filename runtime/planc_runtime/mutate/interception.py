@@ -1,7 +1,5 @@
 """Interceptor of client requests, through which deliberate defects alter requests and responses."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field

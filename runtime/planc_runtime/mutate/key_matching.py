@@ -1,7 +1,5 @@
 """Helpers that match a read to an earlier write by key or by the values in its response."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable, Iterator
 from typing import Any

@@ -2,8 +2,6 @@
 each expectation, and the effects of an injected defect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any

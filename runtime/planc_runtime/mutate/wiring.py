@@ -1,7 +1,5 @@
 """The strategy and the controller of a run that applies a control or surveys them."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from functools import partial
 

@@ -3,8 +3,6 @@
 The plan line is looked up only when it is needed.
 """
 
-from __future__ import annotations
-
 import sys
 from dataclasses import dataclass
 

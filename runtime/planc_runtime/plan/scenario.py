@@ -5,8 +5,6 @@ function is called. `Scenario` and `Timeline` are protocols, so a generated modu
 without the engine that implements them.
 """
 
-from __future__ import annotations
-
 import inspect
 import linecache
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
@@ -37,11 +35,17 @@ from planc_runtime.plan.expressions.expr import Expr, NamedValue, let, value_of
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.scenario_requirements import ScenarioRequirements, requirements
 from planc_runtime.plan.statements.actions import Action
-from planc_runtime.plan.statements.overlaps import BlockEntry
 from planc_runtime.plan.statements.variables import Variable
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
+lazy from planc_runtime.plan.modules.bytecode_facts import (
+    facts_of,
+    own_clusters,
+    result_is_assigned,
+    user_code_of,
+)
+lazy from planc_runtime.plan.statements.overlaps import BlockEntry
 
 
 class MarkedRow(tuple[Any, ...]):
@@ -130,8 +134,6 @@ class ScenarioDeclaration:
     def facts(self) -> Facts:
         if self.stated_facts is not None:
             return self.stated_facts
-        from planc_runtime.plan.modules.bytecode_facts import facts_of
-
         # Not at import time, because a hand-written body may use names that are defined below it.
         return facts_of(self.body)
 
@@ -139,8 +141,6 @@ class ScenarioDeclaration:
     def requirements(self) -> ScenarioRequirements:
         if self.stated_facts is not None:
             return requirements(self.facts, self.user_code)
-        from planc_runtime.plan.modules.bytecode_facts import user_code_of
-
         return requirements(self.facts, (*self.user_code, *user_code_of(self.body)))
 
     @cached_property
@@ -149,16 +149,12 @@ class ScenarioDeclaration:
         names = frozenset(each.name for each in self.clusters)
         if Feature.OWN_CLUSTER not in self.facts.features:
             return names
-        from planc_runtime.plan.modules.bytecode_facts import own_clusters
-
         return names | own_clusters(self.body)
 
     def must_succeed(self, may_fail: bool) -> bool:
         """Return whether a failed step ends the scenario. Only the step's method may call this."""
         if may_fail or self.stated_facts is not None:
             return not may_fail
-        from planc_runtime.plan.modules.bytecode_facts import result_is_assigned
-
         return not result_is_assigned(depth=3)
 
     @property

@@ -1,7 +1,5 @@
 """The fault kinds, measurements and user code that must be available before a scenario runs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -9,8 +9,6 @@ The map is built only when a line must be shown, never when a module is imported
 statement around a line, and `tokenize` finds its mark.
 """
 
-from __future__ import annotations
-
 import ast
 import io
 import linecache

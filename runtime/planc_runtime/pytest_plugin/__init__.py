@@ -4,8 +4,6 @@ pytest loads this package in every session of an environment with planc, so ever
 scenario needs is imported lazily. The hooks of the submodules are re-exported here for pytest.
 """
 
-from __future__ import annotations
-
 import argparse
 from argparse import ArgumentTypeError
 from collections.abc import Callable
@@ -17,6 +15,7 @@ from typing import Any
 
 import pytest
 
+from planc_host.lazy_imports import loaded_names
 from planc_host.planted_bug_option import AddPlant
 from planc_host.system_calls.paths import absolute_path
 from planc_runtime.pytest_plugin.collection import planc_repeat as planc_repeat
@@ -51,9 +50,17 @@ from planc_runtime.pytest_plugin.session import SESSION, SessionReporter, reques
 from planc_runtime.session.request import REQUEST_OPTION, SessionRequest
 from planc_vocabulary.limits import RUNS, STRETCH, Limit
 from planc_vocabulary.simulator_versions import VERSIONS
+lazy from planc_runtime.pytest_plugin.keyword_shortcut import KeywordShortcut
+lazy from planc_runtime.pytest_plugin.side_by_side import SideBySide
+lazy from planc_vocabulary.controls.argument_parser import SURVEY, parse_control
 
 _COMPILER_PLUGIN = ("planc_files", "planc.pytest_collector")
 """Its names as an entry point and as a module."""
+
+
+def __dir__() -> list[str]:
+    """Keep pytest from loading the lazy imports while it searches this plug-in for fixtures."""
+    return loaded_names(globals())
 
 
 def _within(limit: Limit, kind: Callable[[str], float]) -> Callable[[str], float]:
@@ -161,8 +168,6 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def _control(text: str) -> str:
-    from planc_vocabulary.controls.argument_parser import SURVEY, parse_control
-
     try:
         return text if text == SURVEY else str(parse_control(text))
     except ValueError as error:
@@ -174,12 +179,8 @@ def pytest_configure(config: pytest.Config) -> None:
         config.option.planc_reports = absolute_path(reports, config.invocation_params.dir)
     config.pluginmanager.register(session := SessionReporter(config), SESSION)
     if index := request_of(config).index:
-        from planc_runtime.pytest_plugin.keyword_shortcut import KeywordShortcut
-
         config.pluginmanager.register(KeywordShortcut(config, index, session.add_deselected))
     if request_of(config).side_by_side:
-        from planc_runtime.pytest_plugin.side_by_side import SideBySide
-
         config.pluginmanager.register(SideBySide(session))
     turn_off_junit(config)
     if is_started_by_planc(config):

@@ -1,7 +1,5 @@
 """The attempts to run a scenario, on each of its backends in turn until one does not refuse it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path

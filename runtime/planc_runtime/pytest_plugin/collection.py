@@ -1,7 +1,5 @@
 """Pytest collection hooks that create one test for each scenario, table row and repetition."""
 
-from __future__ import annotations
-
 import os
 import re
 import traceback
@@ -9,12 +7,11 @@ from collections.abc import Generator, Iterable
 from fnmatch import fnmatch
 from pathlib import Path
 from types import FunctionType, ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
 from planc_host.output_folders import is_in_scenario_folder, is_private_folder
-from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.generated_import import import_generated
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
 from planc_runtime.pytest_plugin.scenario_items import (
@@ -29,9 +26,12 @@ from planc_runtime.session.request import JUNIT_VARIABLE, SessionRequest
 from planc_vocabulary.failure_rates import rate_in
 from planc_vocabulary.format_versions import OutdatedModule, UnsupportedVersion
 from planc_vocabulary.module_header import generated_from
-
-if TYPE_CHECKING:
-    from planc_runtime.plan.scenario import ScenarioDeclaration
+lazy from planc_runtime.plan.expressions.expr import Expr
+lazy from planc_runtime.plan.modules.module_version import require_current_text
+lazy from planc_runtime.plan.scenario import ScenarioDeclaration
+lazy from planc_runtime.plan.sourcemap import module_map, project_root
+lazy from planc_runtime.plan.values.value_formatting import as_text
+lazy from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 
 _LONGEST_ID = 40
 _TAGS = pytest.StashKey[set[str]]()
@@ -85,8 +85,6 @@ def pytest_make_collect_report(
     """Give a module of another version one error, whatever has stopped its import."""
     report = yield
     if report.failed and isinstance(collector, pytest.Module) and collector.path.suffix == ".py":
-        from planc_runtime.plan.modules.module_version import require_current_text
-
         try:
             require_current_text(collector.path)
         except (OutdatedModule, UnsupportedVersion) as error:
@@ -110,8 +108,6 @@ class GeneratedModule(pytest.Module):
 
     def _require_quotes_in_plan(self) -> None:
         """Detect an edited plan as well as that is possible without the compiler."""
-        from planc_runtime.plan.sourcemap import module_map, project_root
-
         found = module_map(str(self.path))
         if found.unresolved and (project_root(self.path, found.source) / found.source).is_file():
             raise self.CollectError(
@@ -159,9 +155,6 @@ def _case(config: pytest.Config, declaration: ScenarioDeclaration, row: tuple[An
 
 
 def _case_id(row: Iterable[Any]) -> str:
-    from planc_runtime.plan.expressions.expr import Expr
-    from planc_runtime.plan.values.value_formatting import as_text
-
     texts = (v.describe() if isinstance(v, Expr) else as_text(v) for v in row)
     return "-".join(text[:_LONGEST_ID] for text in texts)
 

@@ -1,7 +1,5 @@
 """Removal of the second copy of a scenario that pytest found both in its plan and in its module."""
 
-from __future__ import annotations
-
 import os
 from functools import cache
 from pathlib import Path

@@ -4,8 +4,6 @@ It is a neighbour like any other run, with a tenancy and a guard. The scenario's
 result through `engine.run_ahead`, so whatever disturbs it counts for the whole scenario.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack

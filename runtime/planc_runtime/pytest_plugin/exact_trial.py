@@ -4,8 +4,6 @@ The project's plug-ins, fixtures and settings apply, but they do not choose what
 With `addopts = -p team -m smoke -n 4`, `team` is loaded, and the trial runs once in this process.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Generator
 from pathlib import Path

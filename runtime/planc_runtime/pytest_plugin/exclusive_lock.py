@@ -6,8 +6,6 @@ readers-writer lock on two files, so it works across the xdist workers of one ru
 runs of `planc mutate`, and it is released when its process exits.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path

@@ -2,8 +2,6 @@
 tracebacks.
 """
 
-from __future__ import annotations
-
 import inspect
 import math
 import os
@@ -13,15 +11,20 @@ from collections.abc import Callable, Generator, Iterator
 from contextlib import chdir, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 from _pytest.skipping import xfailed_key
+lazy from _pytest._code.code import (
+    ReprEntryNative,
+    ReprExceptionInfo,
+    ReprFileLocation,
+    ReprTraceback,
+)
 
 from planc_host.startup_tuning import resume_collections, session_variables
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.pytest_plugin.collection import repetitions
-from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
 from planc_runtime.pytest_plugin.report_folders import plan_of, settings_of
 from planc_runtime.pytest_plugin.scenario_items import (
@@ -43,12 +46,28 @@ from planc_runtime.pytest_plugin.session import (
     shared_folder_of_xdist,
     strategy_of,
 )
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.options import Options, Test
-    from planc_runtime.plan.scenario import ScenarioDeclaration
-    from planc_runtime.results.redaction import Redactor
-    from planc_runtime.results.summary import ScenarioSummary
+lazy from planc_runtime.backends.catalog import traits_of
+lazy from planc_runtime.engine.explain.failure_message import ScenarioFailed, headline, render
+lazy from planc_runtime.engine.options import Options, Test
+lazy from planc_runtime.engine.run import run_scenario
+lazy from planc_runtime.engine.scenario_folder import copy_plan, reset_folder, scenario_folder
+lazy from planc_runtime.engine.summary.initial_summary import initial_summary, write_masked
+lazy from planc_runtime.errors import CannotRun, PlancError
+lazy from planc_runtime.interfaces.setups import Reuse
+lazy from planc_runtime.plan.scenario import ScenarioDeclaration
+lazy from planc_runtime.pytest_plugin.backend_attempts import backends_for, run_on_first_able
+lazy from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
+lazy from planc_runtime.pytest_plugin.project_patches import require_effects, suspicion
+lazy from planc_runtime.pytest_plugin.shared_host import run_in_turn
+lazy from planc_runtime.results.known_bugs import missed_checks
+lazy from planc_runtime.results.known_secrets import SECRETS
+lazy from planc_runtime.results.redaction import Redactor
+lazy from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict, known_bugs_of
+lazy from planc_runtime.results.verdict_rule import Ending, set_verdict
+lazy from planc_runtime.session.debugger import DebuggerState
+lazy from planc_vocabulary import run_budget
+lazy from planc_vocabulary.backend_choice import is_allowed
+lazy from planc_vocabulary.scenario_facts import Feature
 
 _SUMMARY: pytest.StashKey[ScenarioSummary | None] = pytest.StashKey()
 _NEED_OPT_IN = ("external", "kubernetes")
@@ -75,8 +94,8 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
     if isinstance(item, pytest.Function) and declaration_of(item) is not None and not is_dry:
         item.stash[_SUMMARY] = None
         # A module that is imported under a fixture's patches would keep them.
-        import planc_runtime.engine.run
-        import planc_runtime.pytest_plugin.project_patches  # noqa: F401
+        import planc_runtime.engine.run  # noqa: PLC0415
+        import planc_runtime.pytest_plugin.project_patches  # noqa: F401, PLC0415
 
         # The same error recurs in the setup or in the run, where it is reported.
         with suppress(Exception):
@@ -99,8 +118,6 @@ def imported_declaration(item: pytest.Function) -> ScenarioDeclaration:
 
 
 def folder_of(item: pytest.Function, options: Options | None = None) -> Path:
-    from planc_runtime.engine.scenario_folder import scenario_folder
-
     declaration = imported_declaration(item)
     options = options or options_of(item, declaration)
     return scenario_folder(declaration.plan.key, _test(item, declaration), options)
@@ -109,9 +126,6 @@ def folder_of(item: pytest.Function, options: Options | None = None) -> Path:
 def write_initial_summary(
     item: pytest.Function, declaration: ScenarioDeclaration, options: Options
 ) -> None:
-    from planc_runtime.engine.scenario_folder import copy_plan, reset_folder
-    from planc_runtime.engine.summary.initial_summary import initial_summary, write_masked
-
     test, folder = _test(item, declaration), folder_of(item, options)
     item.stash[_FOLDER] = str(folder)
     reset_folder(folder)
@@ -122,8 +136,6 @@ def write_initial_summary(
 
 
 def secret_redactor() -> Redactor:
-    from planc_runtime.results.known_secrets import SECRETS
-
     return SECRETS.redactor()
 
 
@@ -133,9 +145,6 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
     declaration = declaration_of(pyfuncitem)
     if declaration is None:
         return None
-    from planc_runtime.engine.explain.failure_message import ScenarioFailed
-    from planc_runtime.results.summary import ScenarioVerdict, known_bugs_of
-
     if request_of(pyfuncitem.config).skip_known_bugs:
         if mark := pyfuncitem.stash.get(xfailed_key, None):
             pytest.xfail(mark.reason)
@@ -161,7 +170,6 @@ def run_item(
     item: pytest.Function, declaration: ScenarioDeclaration, options: Options
 ) -> ScenarioSummary:
     """Run a scenario on the backend of its options, or on the first fallback that can."""
-    from planc_runtime.pytest_plugin.backend_attempts import run_on_first_able
 
     def run(backend: str) -> ScenarioSummary:
         return _run_on_backend(item, declaration, _on_backend(backend, options, item, declaration))
@@ -175,8 +183,6 @@ def run_item(
 def _run_on_backend(
     item: pytest.Function, declaration: ScenarioDeclaration, options: Options
 ) -> ScenarioSummary:
-    from planc_runtime.errors import PlancError
-
     plan = plan_of(item)
     assert plan is not None
     try:
@@ -194,8 +200,6 @@ def _run_on_backend(
 @contextmanager
 def _in_project(config: pytest.Config, root: Path) -> Iterator[None]:
     """Give a scenario the working directory and the environment that `planc run` gives it."""
-    from planc_vocabulary import run_budget
-
     with chdir(root), pytest.MonkeyPatch.context() as patch:
         if not is_started_by_planc(config):
             budget = run_budget.variables(settings_of(root).get("budget") or {})
@@ -207,8 +211,6 @@ def _in_project(config: pytest.Config, root: Path) -> Iterator[None]:
 def _run_in_turn(
     item: pytest.Function, declaration: ScenarioDeclaration, options: Options
 ) -> ScenarioSummary:
-    from planc_runtime.engine.run import run_scenario
-
     config, scenario = (
         item.config,
         (declaration, _parameters(item, declaration), options, _test(item, declaration)),
@@ -216,8 +218,6 @@ def _run_in_turn(
     # An exclusive scenario would wait forever for the fixture of its own pytest session.
     if options.backend == "sim" or options.stays_up:
         return run_scenario(*scenario)[0]
-    from planc_runtime.pytest_plugin.shared_host import run_in_turn
-
     return run_in_turn(
         *scenario,
         root=config.invocation_params.dir if is_started_by_planc(config) else config.rootpath,
@@ -231,13 +231,6 @@ def _naming_patches(
     item: pytest.Item, declaration: ScenarioDeclaration, backend: str
 ) -> Iterator[None]:
     """Refuse the project's patches that break any scenario, and name those that may break this."""
-    from planc_runtime.backends.catalog import traits_of
-    from planc_runtime.errors import CannotRun, PlancError
-    from planc_runtime.pytest_plugin.project_patches import require_effects, suspicion
-    from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
-    from planc_runtime.results.verdict_rule import Ending, set_verdict
-    from planc_vocabulary.backend_choice import is_allowed
-
     simulated = traits_of(backend).simulated
     if is_allowed(backend, declaration.only_on, declaration.skip_on):
         require_effects(simulated=simulated)
@@ -270,9 +263,6 @@ def _naming_patches(
 
 
 def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Options:
-    from planc_runtime.engine.options import Options
-    from planc_runtime.pytest_plugin.backend_attempts import backends_for
-
     session, plan = _session_of(item), plan_of(item)
     assert plan is not None
     request = request_of(item.config, plan.root)
@@ -333,8 +323,6 @@ def _session_of(item: pytest.Item) -> SessionReporter:
 
 def _may_share_setup(item: pytest.Item, declaration: ScenarioDeclaration) -> bool:
     """A scenario must not pay for a copy that nothing uses. An exploration has its replays."""
-    from planc_vocabulary.scenario_facts import Feature
-
     others = (declaration_of(other) for other in item.session.items if other is not item)
     return _has_setup_to_share(declaration) and (
         Feature.OVERLAPS in declaration.facts.features
@@ -343,9 +331,6 @@ def _may_share_setup(item: pytest.Item, declaration: ScenarioDeclaration) -> boo
 
 
 def _has_setup_to_share(declaration: ScenarioDeclaration) -> bool:
-    from planc_runtime.interfaces.setups import Reuse
-    from planc_runtime.plan.scenario import ScenarioDeclaration
-
     if not isinstance(declaration, ScenarioDeclaration):
         return True  # It comes from an index, which does not list the services.
     services = (member.service for cluster in declaration.clusters for member in cluster.members)
@@ -358,8 +343,6 @@ def _parameters(item: pytest.Function, declaration: ScenarioDeclaration) -> dict
 
 
 def _test(item: pytest.Function, declaration: ScenarioDeclaration) -> Test:
-    from planc_runtime.engine.options import Test
-
     return Test(
         test_name(item), item.nodeid, repetition_of(item), repetitions(item.config, declaration)
     )
@@ -396,8 +379,6 @@ def pytest_runtest_makereport(
         is_row_marked=row_declaration(item) is not None,
     )._asdict()
     if report.failed and failure is not None:
-        from planc_runtime.session.debugger import DebuggerState
-
         because = "\n".join(filter(None, (failure.because, unexcused)))
         report.longrepr = _representation(item, failure.model_copy(update={"because": because}))
         if DebuggerState.inspected:
@@ -437,13 +418,8 @@ def _missed_checks(
     item: pytest.Item, report: pytest.TestReport, failure: ScenarioSummary | None
 ) -> str:
     """Return why a failure that pytest has excused counts all the same, or an empty string."""
-    from planc_runtime.results.summary import ScenarioVerdict
-    from planc_vocabulary.scenario_facts import Feature
-
     if not (failure and failure.verdict is ScenarioVerdict.FAILED and hasattr(report, "wasxfail")):
         return ""
-    from planc_runtime.results.known_bugs import missed_checks
-
     assert isinstance(item, pytest.Function)
     features = imported_declaration(item).facts.features
     cause = missed_checks(failure, has_expectations=Feature.EXPECTATION in features)
@@ -453,8 +429,6 @@ def _missed_checks(
 def _shown_bugs(
     report: pytest.TestReport, summary: ScenarioSummary | None, *, is_strict: bool
 ) -> dict[str, bool] | None:
-    from planc_runtime.results.summary import ScenarioVerdict
-
     if summary is None or report.failed or summary.verdict is ScenarioVerdict.SKIPPED:
         return None
     whole = {WHOLE_SCENARIO: summary.verdict is ScenarioVerdict.FAILED} if is_strict else {}
@@ -465,8 +439,6 @@ def _reject_excused_error(
     report: pytest.TestReport, error: BaseException | None, failure: ScenarioSummary | None
 ) -> None:
     """Let `xfail` excuse only the verdict `failed`. pytest accepts any exception in any phase."""
-    from planc_runtime.results.summary import ScenarioVerdict
-
     is_error = error is not None and not isinstance(error, pytest.xfail.Exception)
     is_bug = failure is not None and failure.verdict is ScenarioVerdict.FAILED
     if is_error and not is_bug and vars(report).pop("wasxfail", None) is not None:
@@ -507,22 +479,11 @@ def _with_directory(item: pytest.Item, summary: ScenarioSummary) -> ScenarioSumm
 
 
 def _is_verdict(error: BaseException) -> bool:
-    from planc_runtime.engine.explain.failure_message import ScenarioFailed
-
     return isinstance(error, ScenarioFailed)
 
 
 def _representation(item: pytest.Item, summary: ScenarioSummary) -> Any:
     """Build pytest's failure output: planc's text, and one line for the short summary."""
-    from _pytest._code.code import (
-        ReprEntryNative,
-        ReprExceptionInfo,
-        ReprFileLocation,
-        ReprTraceback,
-    )
-
-    from planc_runtime.engine.explain.failure_message import headline, render
-
     entry = ReprEntryNative([render(_with_directory(item, summary)) + "\n"])
     crash = ReprFileLocation(str(item.path), (item.location[1] or 0) + 1, headline(summary))
     return ReprExceptionInfo(

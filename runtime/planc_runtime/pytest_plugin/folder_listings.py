@@ -4,8 +4,6 @@ The command names every module, and pytest collects the whole folder again for e
 named. That is 250,000 collectors for a folder with 500 plans.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 
 import pytest

@@ -4,8 +4,6 @@ The fork leaves its result in the scenario's folder. It dies with the session, s
 up after a killed session as it does without forks.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal

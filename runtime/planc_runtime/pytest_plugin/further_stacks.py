@@ -4,8 +4,6 @@ Each is a neighbour like any other run, with a tenancy and a guard, but no verdi
 Only the logs of its nodes remain, in the scenario's folder.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, replace

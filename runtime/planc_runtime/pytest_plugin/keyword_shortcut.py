@@ -5,13 +5,13 @@ of its tests. It does not if a plan has parameters, or if a conftest.py or anoth
 tests, keywords or marks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import cache
 from typing import Any
 
 import pytest
+lazy from _pytest.mark import KeywordMatcher
+lazy from _pytest.mark.expression import Expression
 
 from planc_runtime.pytest_plugin.collection import GeneratedModule, register_tag, title_keywords
 from planc_runtime.pytest_plugin.scenario_items import DECLARATION, CollectedTest, PlanInProject
@@ -69,8 +69,6 @@ class KeywordShortcut:
 
         pytest has loaded the conftest.py files of all named modules before it imports the first.
         """
-        from _pytest.mark.expression import Expression
-
         option, hooks = self._config.option, self._config.pluginmanager.hook
         packages = {
             str(getattr(each.function, "__module__", "")).partition(".")[0]
@@ -86,8 +84,6 @@ class KeywordShortcut:
             return None
 
     def _may_select(self, module: Any, tests: list[IndexedTest]) -> bool:
-        from _pytest.mark import KeywordMatcher
-
         of_module = KeywordMatcher.from_item(module)
         possibly = KeywordMatcher(set(_POSSIBLE_NAMES))
         is_certain = True

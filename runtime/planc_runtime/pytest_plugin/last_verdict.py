@@ -1,7 +1,5 @@
 """Pytest hooks that let a session of bare pytest write its reports despite a late signal."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from contextlib import ExitStack
 

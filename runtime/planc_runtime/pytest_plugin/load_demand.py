@@ -4,8 +4,6 @@ Idle time alone misleads. A cluster looks idle while it waits for a container en
 fault, and runs that start then starve each other later.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Sequence

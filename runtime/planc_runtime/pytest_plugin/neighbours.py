@@ -4,8 +4,6 @@ What a declaration tells is decided here. Everything else shows while a scenario
 `backend_support.tenancy` then keeps it from the neighbours.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Collection
 from pathlib import Path

@@ -6,8 +6,6 @@ then interrupts the session, and kills it if it does not exit in time. On Linux,
 ends a session that is too busy to run the watchdog's thread, as in a slow regular expression.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import sys
@@ -18,6 +16,7 @@ import pytest
 from planc_host.system_calls.processes import KILL
 from planc_runtime.results.session_ledger import LEDGER
 from planc_runtime.session.request import SessionRequest
+lazy from planc_host.system_calls import parent_death
 
 GRACE_PERIOD = 10.0
 """Seconds that the session has for cleanup before it is killed."""
@@ -50,8 +49,6 @@ def pytest_configure(config: pytest.Config) -> None:
     # A pytest-xdist worker inherits the options but not the descriptors. Its controller stops it.
     is_xdist_worker = hasattr(config, "workerinput")
     if sys.platform == "linux":
-        from planc_host.system_calls import parent_death
-
         if is_xdist_worker:
             parent_death.die_soon_after_parent()
         else:

@@ -6,13 +6,12 @@ may also name plug-ins that planc's environment lacks. Options that follow `--` 
 line are meant for this session, and stay in effect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 
 import pytest
 
 from planc_runtime.session.request import REQUEST_OPTION
+lazy from planc_host.git_exclusion import exclude_bytecode
 
 
 def is_started_by_planc(config: pytest.Config) -> bool:
@@ -26,8 +25,6 @@ def pytest_load_initial_conftests(
     """Turn off pytest-cov, which starts in this hook. `--no-cov` is unknown without it."""
     if not is_started_by_planc(early_config):
         return (yield)
-    from planc_host.git_exclusion import exclude_bytecode
-
     exclude_bytecode()
     if not _was_typed(early_config, "--cov"):
         early_config.known_args_namespace.cov_source = []

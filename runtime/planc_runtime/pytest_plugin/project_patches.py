@@ -5,8 +5,6 @@ replaced function is refused only if a probe shows that it lacks an effect that 
 Import this module before the fixtures run, because a fake file system can hide it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import builtins
 import os
@@ -23,6 +21,7 @@ from typing import Any, NamedTuple
 import pytest
 
 from planc_runtime.errors import CannotRun
+lazy from planc_runtime.backends.sim.stdlib_patching import install
 
 REMEDY = (
     "apply that setting only to the unit tests, such as in tests/conftest.py, or put "
@@ -70,8 +69,6 @@ def _sleep_waits() -> bool:
 
 
 def _simulator_installs() -> bool:
-    from planc_runtime.backends.sim.stdlib_patching import install
-
     with install():
         return True
 

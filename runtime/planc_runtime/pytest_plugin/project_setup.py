@@ -1,7 +1,5 @@
 """Detection of the fixtures and hooks around a scenario, which keep it from running ahead."""
 
-from __future__ import annotations
-
 from types import ModuleType
 
 import pytest

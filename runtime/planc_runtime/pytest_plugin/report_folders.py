@@ -1,7 +1,5 @@
 """Choice of the report directory of each plan in a session, which may span several projects."""
 
-from __future__ import annotations
-
 import os
 from collections import Counter
 from collections.abc import Iterable, Mapping
@@ -13,6 +11,8 @@ import pytest
 
 from planc_host.output_folders import portable_path
 from planc_runtime.pytest_plugin.scenario_items import PlanInProject, declaration_of
+lazy from planc_runtime.plan.sourcemap import project_root
+lazy from planc_runtime.session.project_settings import read_settings
 
 _DEFAULT = "reports"
 
@@ -22,8 +22,6 @@ def plan_of(item: pytest.Item) -> PlanInProject | None:
     declaration = declaration_of(item)
     if declaration is None:
         return None
-    from planc_runtime.plan.sourcemap import project_root
-
     plan = declaration.plan
     return PlanInProject(project_root(item.path, plan.source), plan.source, plan.key)
 
@@ -55,6 +53,4 @@ def _configured_in(root: Path) -> Path:
 @lru_cache
 def settings_of(root: Path) -> Mapping[str, Any]:
     """Return the settings of a project, which stay the same during a session."""
-    from planc_runtime.session.project_settings import read_settings
-
     return read_settings(root)

@@ -5,8 +5,6 @@ visible only in pytest's reports, which all reach the controlling process. A rep
 verdict into a pass.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -20,6 +18,8 @@ from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import Reason, ScenarioSummary, ScenarioVerdict, known_bugs_of
 from planc_runtime.results.verdict_rule import Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind
+lazy from planc_runtime.results.known_bugs import narrowing_advice
+lazy from planc_runtime.results.run_remarks import notable_remarks, once_each
 
 _PHASES = ("setup", "call", "teardown")
 """A report of any other phase says that the process of the test has died."""
@@ -66,8 +66,6 @@ class ResultRecorder:
         results = [each.result for each in self._entries.values() if each.result]
         if not any(each.remarks for each in results):
             return []
-        from planc_runtime.results.run_remarks import notable_remarks, once_each
-
         return once_each(results, notable_remarks)
 
     @property
@@ -217,8 +215,6 @@ def _apply(
     elif note.unexcused:
         summary.because += f"\n{note.unexcused}"
     elif is_call and note.known_bug and summary.verdict is ScenarioVerdict.FAILED:
-        from planc_runtime.results.known_bugs import narrowing_advice
-
         summary.remarks += filter(None, [narrowing_advice(summary)] if can_move_mark else [])
         because = f"known bug: {note.known_bug}\n{summary.because}"
         set_verdict(summary, Ending.EXPECTED_FAILURE, because)

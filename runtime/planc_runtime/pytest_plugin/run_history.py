@@ -1,7 +1,5 @@
 """The records with which bare pytest's `--lf` continues a run. `planc run` keeps them itself."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from pathlib import Path
@@ -11,6 +9,7 @@ from planc_runtime.pytest_plugin.report_folders import settings_of
 from planc_runtime.pytest_plugin.scenario_items import PlanInProject
 from planc_runtime.results.manifest import discard_earlier_results, record_sources
 from planc_runtime.results.progress_messages import OK_VERDICTS
+lazy from planc_runtime.report import Rerun, read_run
 
 
 class RunHistory:
@@ -24,8 +23,6 @@ class RunHistory:
         self.is_undone = False
         """Whether a rerun has left a scenario of the earlier run failed or not reached."""
         if is_rerun:
-            from planc_runtime.report import Rerun
-
             self._rerun = Rerun.read(reports, self._root, self._sources)
         if self._rerun is not None:
             self._rerun.begin()
@@ -37,8 +34,6 @@ class RunHistory:
         if self._rerun is None:
             discard_earlier_results(self._reports)
             return []
-        from planc_runtime.report import read_run
-
         flaky = self._rerun.finish().flaky
         self.is_undone = read_run(self._reports).verdict not in OK_VERDICTS
         return [f"flaky: {each.line} `{each.title}` passed only when repeated" for each in flaky]

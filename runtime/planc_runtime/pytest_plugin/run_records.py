@@ -1,7 +1,5 @@
 """The record of what happened to a scenario beside others, in its folder and its summary."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path

@@ -1,16 +1,17 @@
 """Helpers that identify the pytest items of scenarios and derive their names."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
-if TYPE_CHECKING:
-    import pytest
+lazy import pytest
 
-    from planc_runtime.plan.scenario import ScenarioDeclaration
+lazy from planc_runtime.engine.nodes.template_rendering import render_template
+lazy from planc_runtime.errors import PlancError
+lazy from planc_runtime.plan.scenario import ScenarioDeclaration, with_cluster_names
+lazy from planc_runtime.plan.sourcemap import locate
+lazy from planc_runtime.plan.values.scope import Scope
 
 DECLARATION = "planc_scenario"
 """The attribute of the function that holds the scenario, and the mark that holds that of a row."""
@@ -75,8 +76,6 @@ def note_of(report: pytest.TestReport) -> ReportNote:
 
 def fields_of(declaration: ScenarioDeclaration, title: str) -> dict[str, str]:
     """Return the fields that identify a scenario in `OmittedScenario` and `ScenarioSummary`."""
-    from planc_runtime.plan.sourcemap import locate
-
     plan, location = declaration.plan, declaration.location
     return {
         "plan": plan.key,
@@ -118,11 +117,6 @@ def title_of(item: pytest.Item, declaration: ScenarioDeclaration) -> str:
     title = declaration.title
     if isinstance(title, str):
         return title
-    from planc_runtime.engine.nodes.template_rendering import render_template
-    from planc_runtime.errors import PlancError
-    from planc_runtime.plan.scenario import with_cluster_names
-    from planc_runtime.plan.values.scope import Scope
-
     try:
         return render_template(title, Scope(with_cluster_names(parameters_of(item))))
     except PlancError:

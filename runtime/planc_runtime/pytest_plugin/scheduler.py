@@ -14,8 +14,6 @@ Only `planc run` without `-n` uses it. `shared_host` keeps separate processes ap
 `planc_host.host_admission` and `load_demand` decide whether the host has room.
 """
 
-from __future__ import annotations
-
 import select
 import time
 from collections import deque

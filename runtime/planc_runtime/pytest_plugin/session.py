@@ -1,7 +1,5 @@
 """Pytest session hooks that write progress messages, the run manifest and the final reports."""
 
-from __future__ import annotations
-
 import json
 import os
 import tempfile
@@ -10,11 +8,11 @@ from contextlib import ExitStack, chdir, contextmanager, suppress
 from enum import StrEnum
 from functools import cached_property
 from pathlib import Path
-from typing import IO, TYPE_CHECKING, Any
+from typing import IO, Any
 
 import pytest
+lazy from _pytest.mark.expression import Expression
 
-from planc_host import optional_parts
 from planc_host.held_stops import terminating_as_interrupt
 from planc_host.system_calls.descriptors import descriptor_of_parent
 from planc_host.text_sanitizer import sanitize
@@ -34,12 +32,33 @@ from planc_runtime.pytest_plugin.scenario_items import (
 )
 from planc_runtime.results import progress_messages
 from planc_runtime.session.request import TERMINAL_VARIABLE, SessionRequest
-
-if TYPE_CHECKING:
-    from planc_host.report_dir_lock import ReportDir
-    from planc_runtime.engine.strategy import Strategy
-    from planc_runtime.pytest_plugin.result_recorder import ResultRecorder
-    from planc_runtime.pytest_plugin.run_history import RunHistory
+lazy from planc_host import git_exclusion
+lazy from planc_host.private_folders import remove_abandoned_folders
+lazy from planc_host.report_dir_lock import ReportDir
+lazy from planc_host.shared_folder import new_shared_folder
+lazy from planc_runtime.engine.options import Options, Test
+lazy from planc_runtime.engine.scenario_folder import scenario_folder
+lazy from planc_runtime.engine.strategy import Strategy
+lazy from planc_runtime.hunt.trial_strategy import trial_strategy
+lazy from planc_runtime.mutate.wiring import control_strategy
+lazy from planc_runtime.pytest_plugin.last_verdict import LastVerdict
+lazy from planc_runtime.pytest_plugin.result_recorder import ResultRecorder
+lazy from planc_runtime.pytest_plugin.run_history import RunHistory
+lazy from planc_runtime.pytest_plugin.shards import shard_of
+lazy from planc_runtime.pytest_plugin.terminal_filter import TerminalFilter
+lazy from planc_runtime.pytest_plugin.uncollected import uncollected_tests
+lazy from planc_runtime.report import assemble
+lazy from planc_runtime.report.results_reader import plan_folders
+lazy from planc_runtime.results.manifest import (
+    OmittedScenario,
+    begin_run,
+    continue_run,
+    record_omitted,
+)
+lazy from planc_runtime.results.merge import merge_concurrent_runs
+lazy from planc_runtime.results.report_outputs import claim_for_run, outputs_of_run
+lazy from planc_runtime.session.debugger import DebuggerState
+lazy from planc_vocabulary.controls.argument_parser import SURVEY
 
 SESSION = "planc-session"
 """The name under which `SessionReporter` is registered with pytest's plug-in manager."""
@@ -69,17 +88,13 @@ class _Choice(StrEnum):
 
 def strategy_of(request: SessionRequest, control: str | None) -> Strategy:
     """Return the strategy of a test, given the control that the request has for it."""
-    from planc_runtime.engine.strategy import Strategy
-
     strategy = Strategy()
     if control or request.control_of:
-        from planc_vocabulary.controls.argument_parser import SURVEY
-
         survey = control == SURVEY or bool(request.control_of)
         defect = None if control == SURVEY else control
-        strategy = optional_parts.control_strategy(defect, survey=survey)
+        strategy = control_strategy(defect, survey=survey)
     elif request.is_trial:
-        strategy = optional_parts.trial_strategy(request)
+        strategy = trial_strategy(request)
     return strategy
 
 
@@ -141,8 +156,6 @@ class SessionReporter:
     def _filter_terminal(self) -> None:
         plugins = self._config.pluginmanager
         if not self._is_filtered and plugins.has_plugin("terminalreporter"):
-            from planc_runtime.pytest_plugin.terminal_filter import TerminalFilter
-
             self._is_filtered = True
             plugins.register(TerminalFilter(self._config))
 
@@ -155,8 +168,6 @@ class SessionReporter:
     def pytest_sessionstart(self, session: pytest.Session) -> None:
         self._session = session
         if not self._is_xdist_worker and TERMINAL_VARIABLE in os.environ:
-            from planc_runtime.session.debugger import DebuggerState
-
             DebuggerState.request_terminal = lambda: self._emit(
                 progress_messages.TerminalRequested()
             )
@@ -167,8 +178,6 @@ class SessionReporter:
     ) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
         report = yield
         if not report.passed and self._request.phase <= 1:
-            from planc_runtime.pytest_plugin.uncollected import uncollected_tests
-
             self._uncollected += uncollected_tests(collector, report)
         return report
 
@@ -183,8 +192,6 @@ class SessionReporter:
             self._keep_shard(items)
         selected = list(items)
         if tags := self._request.phase_tags:
-            from _pytest.mark.expression import Expression
-
             phase = Expression.compile(tags)
             items[:] = [item for item in selected if phase.evaluate(_tag_matcher(item))]
             in_phase = set(items)
@@ -203,8 +210,6 @@ class SessionReporter:
         """Return the shard of a test, unless this session runs that shard."""
         if not (shard := self._request.shard):
             return None
-        from planc_runtime.pytest_plugin.shards import shard_of
-
         number = shard_of(test.plan.key, test.name, shard[1])
         return None if number == shard[0] else number
 
@@ -214,8 +219,6 @@ class SessionReporter:
         self._record(session.items, _Choice.NOW)
         plans = {plan for _, plan in self._collected}
         if plans or self._uncollected:
-            from planc_host import git_exclusion
-
             git_exclusion.exclude_bytecode()
             git_exclusion.exclude_earlier_bytecode()
             for root in {plan.root for plan in plans}:
@@ -298,8 +301,6 @@ class SessionReporter:
 
     @cached_property
     def _shared_folder(self) -> str:
-        from planc_host.shared_folder import new_shared_folder
-
         stack = ExitStack()
         self._config.add_cleanup(stack.close)
         return str(stack.enter_context(new_shared_folder(processes=2)))
@@ -331,9 +332,6 @@ class SessionReporter:
         return self._locked[folder].folder if folder in self._locked else folder
 
     def _folder_of(self, test: CollectedTest, request: SessionRequest) -> Path:
-        from planc_runtime.engine.options import Options, Test
-        from planc_runtime.engine.scenario_folder import scenario_folder
-
         control = request.control_for(f"{test.plan.source}::{test.name}")
         options = Options(
             reports=self.reports_of(test.plan),
@@ -355,17 +353,11 @@ class SessionReporter:
         option = self._config.option
         if not tests or option.collectonly or getattr(option, "setuponly", False):
             return
-        from planc_host.private_folders import remove_abandoned_folders
-        from planc_runtime.pytest_plugin.result_recorder import ResultRecorder
-        from planc_runtime.results.manifest import begin_run, continue_run
-
         remove_abandoned_folders()
         # A fork or a worker may be killed during this session.
         self._config.add_cleanup(remove_abandoned_folders)
         request = self._request
         if not is_started_by_planc(self._config):
-            from planc_runtime.pytest_plugin.last_verdict import LastVerdict
-
             self._config.pluginmanager.register(LastVerdict(self._session))
         self._claim_outputs()
         if request.lock_fd is None:
@@ -390,23 +382,17 @@ class SessionReporter:
 
     def _claim_outputs(self) -> None:
         """Stop if the run would replace a file of the user's."""
-        from planc_runtime.results.report_outputs import claim_for_run, outputs_of_run
-
         if is_started_by_planc(self._config) and self._request.lock_fd is None:
             return  # The command has claimed or created the whole directory.
         for reports, plans in self._selected_plans().items():
             keys = [plan.key for plan in plans]
             if self._config.getoption("lf", False):
-                from planc_runtime.report.results_reader import plan_folders
-
                 keys += (each.relative_to(reports).as_posix() for each in plan_folders(reports))
             with self._exit_on_error():
                 claim_for_run(reports, outputs_of_run(keys), "--planc-reports DIR")
 
     def _keep_history(self, reports: Path, plans: list[PlanInProject]) -> None:
         if not is_started_by_planc(self._config) and not self._request.phase:
-            from planc_runtime.pytest_plugin.run_history import RunHistory
-
             is_rerun = self._config.getoption("lf", False)
             self._histories[reports] = RunHistory(reports, plans, is_rerun=is_rerun)
 
@@ -415,8 +401,6 @@ class SessionReporter:
 
     def _lock(self, reports: Path) -> None:
         """Lock a report directory, or switch to a side directory if another run holds it."""
-        from planc_host.report_dir_lock import ReportDir
-
         # The workers of pytest-xdist already have the path, so it can no longer change.
         has_xdist_workers = self._config.getoption("dist", "no") != "no"
         # The next write reports a directory that is not writable.
@@ -540,8 +524,6 @@ class SessionReporter:
         return status
 
     def _record_omitted(self, reports: Path) -> None:
-        from planc_runtime.results.manifest import OmittedScenario, record_omitted
-
         request = self._request
         # A repeated test is listed once, however many of its repetitions did not start.
         rows: dict[object, OmittedScenario] = {}
@@ -559,9 +541,6 @@ class SessionReporter:
         record_omitted(reports, rows.values(), later_phase=request.phase > 1)
 
     def _render_reports(self, reports: Path) -> None:
-        from planc_runtime.report import assemble
-        from planc_runtime.results.merge import merge_concurrent_runs
-
         directory = next((each for each in self._locked.values() if each.folder == reports), None)
         if directory is None:
             self._indexes.append(assemble(reports).index)

@@ -1,7 +1,5 @@
 """Assignment of scenarios to the shards of `planc run --shard`."""
 
-from __future__ import annotations
-
 import hashlib
 
 

@@ -6,8 +6,6 @@ whose node opens `data.db` in the project is stopped before that, and repeats it
 have ended. The runs of its plan then take turns, until one of them has not needed the host.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager

@@ -5,12 +5,9 @@ usual protocol and takes the result, so reports, marks and `-x` work as without 
 tests run in the session's process while no fork exists.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Generator
 from contextlib import closing
-from typing import TYPE_CHECKING
 
 import pytest
 
@@ -21,10 +18,9 @@ from planc_runtime.pytest_plugin.project_setup import has_own_loop
 from planc_runtime.pytest_plugin.scenario_items import declaration_of
 from planc_runtime.pytest_plugin.session import SessionReporter, request_of
 from planc_vocabulary.scenario_facts import Feature
-
-if TYPE_CHECKING:
-    from planc_runtime.pytest_plugin.scheduler import Scheduler
-    from planc_runtime.pytest_plugin.simulation_lanes import SimulationLanes
+lazy from planc_runtime.pytest_plugin.backend_attempts import backends_for
+lazy from planc_runtime.pytest_plugin.scheduler import Scheduler, has_further_runs, starts_cluster
+lazy from planc_runtime.pytest_plugin.simulation_lanes import SimulationLanes
 
 _IN_SEQUENCE = ("collectonly", "setuponly", "usepdb", "trace", "stepwise", "cov_source")
 """The options of pytest and its plug-ins that need each test to run in this process."""
@@ -49,12 +45,6 @@ class SideBySide:
         if request_of(config).backend == "sim" and all(map(_begins_on_sim, session.items)):
             self._start_lanes(session)
             return None
-        from planc_runtime.pytest_plugin.scheduler import (
-            Scheduler,
-            has_further_runs,
-            starts_cluster,
-        )
-
         items = session.items
         if sum(map(starts_cluster, items)) < 2 and not any(map(has_further_runs, items)):
             return None
@@ -77,8 +67,6 @@ class SideBySide:
             return
         lengths = [_seconds_of_load(each) for each in session.items]
         if sum(lengths) - max(lengths) >= _WORTH_A_FORK and (count := idle_cpus()) > 1:
-            from planc_runtime.pytest_plugin.simulation_lanes import SimulationLanes
-
             self._lanes = SimulationLanes(self._session, session.items)
             self._lanes.start(count)
 
@@ -118,8 +106,6 @@ def _may_overlap(session: pytest.Session) -> bool:
 
 def _begins_on_sim(item: pytest.Item) -> bool:
     """Return whether a test is no scenario, or one that is tried on the simulator first."""
-    from planc_runtime.pytest_plugin.backend_attempts import backends_for
-
     declaration, offered = declaration_of(item), request_of(item.config).backends
     return declaration is None or backends_for(declaration, offered)[0] == "sim"
 

@@ -5,8 +5,6 @@ keep their order, and each waits for its result. From the first scenario that a 
 the session runs everything itself, so no result differs from that of a run in sequence.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import select

@@ -4,8 +4,6 @@ A pass is repeated for the same lack as a failure, or a smaller one. Otherwise a
 only some runs would get a second chance to hide.
 """
 
-from __future__ import annotations
-
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE, STARVED_ERRORS, STARVED_SHARE
 from planc_runtime.engine.record.facts import REACHED
 from planc_runtime.history.verdict import Concern, Result

@@ -4,8 +4,6 @@ pytest prints and wraps the names, failures and captured output of planc's tests
 such tests is left alone, and so are other plug-ins' summaries, which may be meant as commands.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Listing of the scenarios that get no test, because pytest skipped or failed their collector."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -18,6 +16,7 @@ from planc_runtime.pytest_plugin.scenario_items import (
     fields_of,
 )
 from planc_vocabulary.module_header import generated_from
+lazy from planc_runtime.pytest_plugin.generated_import import import_generated
 
 
 def uncollected_tests(
@@ -49,8 +48,6 @@ def _modules_in(collector: pytest.Collector) -> list[Path]:
 
 def _scenarios_in(module: Path, plan: PlanInProject) -> dict[str, dict[str, str]]:
     """Return the fields by test name. A module that cannot be imported counts as one scenario."""
-    from planc_runtime.pytest_plugin.generated_import import import_generated
-
     with suppress(Exception, pytest.skip.Exception):
         return {
             name: fields_of(declaration, _text(declaration.title))

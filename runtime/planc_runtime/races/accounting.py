@@ -1,7 +1,5 @@
 """The account of a block's writes: which of them were not tested, and why."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import NamedTuple
 

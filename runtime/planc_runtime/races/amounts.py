@@ -1,7 +1,5 @@
 """The rules for a write that has failed half-way, after it has changed an amount."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 from planc_runtime.races.changes import Aspect, Facts, Place, is_amount

@@ -4,8 +4,6 @@ A value that is the same in equal runs must be one that the call gets in series.
 differs in each run, such as a new code, is compared by whether the tables hold it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

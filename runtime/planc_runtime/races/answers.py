@@ -1,7 +1,5 @@
 """What a reply says about a call, also if the service answers a refusal with 200 or a redirect."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Mapping, Sequence

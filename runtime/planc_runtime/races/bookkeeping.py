@@ -11,8 +11,6 @@ These rules are frozen, because existing plans rely on them. Do not add one: a t
 gets an `allow` line in its plan.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """Detection of the reads that a trial has broken for good."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field

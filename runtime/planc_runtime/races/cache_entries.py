@@ -4,8 +4,6 @@ planc only watches Redis and asks it. A lifetime is only an upper bound, because
 an entry's age in its value. Unless the entry is certain to end in time, planc therefore waits.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

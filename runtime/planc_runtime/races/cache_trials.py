@@ -4,8 +4,6 @@ The write may overtake the read after its query. Or the read may come after the 
 the cache, and before its commit.
 """
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A time near the present is set aside as `NOW`, and keeps its exact value. Equal 
 whether it follows the clock, as `updated_at` does, or is data, as `paid_until` is.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import time

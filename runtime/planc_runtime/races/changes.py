@@ -7,8 +7,6 @@ For example, a call that takes 30 grams from a jar and adds a vote has these fac
     VALUES  votes        voter   ("guest",)
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence

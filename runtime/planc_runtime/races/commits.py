@@ -1,7 +1,5 @@
 """A reader of reported statements, which yields each write once it has been committed."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 

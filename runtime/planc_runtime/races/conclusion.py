@@ -1,7 +1,5 @@
 """The results of an `explore together`: one for each finding, and one for what it has tried."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple

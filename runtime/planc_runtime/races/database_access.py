@@ -1,7 +1,5 @@
 """The engine's access to the databases of a scenario, through the worker on the observer's host."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from contextlib import suppress

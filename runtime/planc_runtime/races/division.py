@@ -8,8 +8,6 @@ Each stack keeps to the order of the rounds, because a limit may set off a rate 
 incident may end the sessions.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import nullcontext

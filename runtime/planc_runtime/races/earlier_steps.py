@@ -1,7 +1,5 @@
 """The steps before an `explore together` that have made its records, and can make fresh ones."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import fields, is_dataclass, replace
 from typing import Any

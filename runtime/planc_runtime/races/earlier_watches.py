@@ -6,8 +6,6 @@ move their work into a job. A further stack does not wait for that result, unles
 the last run has seen slow work.
 """
 
-from __future__ import annotations
-
 import hashlib
 from pathlib import Path
 

@@ -4,8 +4,6 @@ A run ends when those of all its writes have come. A commit is recognised by its
 If it has no visible SQL, or the idle system sends the same, it is recognised by its change.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence

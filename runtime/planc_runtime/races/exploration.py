@@ -1,7 +1,5 @@
 """Execution of an `explore together`: the run in order, the trials, and their results."""
 
-from __future__ import annotations
-
 from asyncio import CancelledError
 from math import inf
 

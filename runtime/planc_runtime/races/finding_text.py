@@ -1,7 +1,5 @@
 """The words for an alarm: the calls in order, the rows, and the usual remedy."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ Which trials run depends only on the results of certain earlier batches, and nev
 stack that has run them. A batch is given out as soon as those results are there.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field

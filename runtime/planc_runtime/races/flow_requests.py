@@ -5,8 +5,6 @@ that page may show another record. Such a serial run says nothing about the requ
 so it is repeated with those requests.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields
 from typing import Any, NamedTuple

@@ -9,8 +9,6 @@ Further stacks leave the long watch for jobs and timers to the first, and begin 
 that watch. If it shows anything that they have missed, they begin the scenario again.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence

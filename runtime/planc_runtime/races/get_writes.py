@@ -3,8 +3,6 @@
 Only an `allow bookkeeping` line keeps such a request a read. A client's session is no record.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The calls of a trial that holds one statement. No call and no hold outlives the trial."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """The sending of a write, so that it meets an incident at the moment that can do the most harm."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import AsyncExitStack, suppress

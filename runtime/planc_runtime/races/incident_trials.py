@@ -4,8 +4,6 @@ A restart is slow, so one write, the *witness*, meets what depends more on the s
 write: the crash of a database, a new version, and a start of the service during an outage.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from contextlib import suppress

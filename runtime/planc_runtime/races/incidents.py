@@ -1,7 +1,5 @@
 """The faults of a block, as its trials inject them. Like its calls, they are in no history."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager

@@ -1,7 +1,5 @@
 """The trials of a write that stops half-way: it loses an answer of its database, or it crashes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The check of a block's `expect` lines, and of those in its flows, at the end of a run."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Recognition of the moments at which a worker has taken a job, and is busy with it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from itertools import dropwhile, pairwise
 from typing import NamedTuple

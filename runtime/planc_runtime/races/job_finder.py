@@ -2,8 +2,6 @@
 periodic writes.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence

@@ -4,8 +4,6 @@ For example, an upload is renamed while a worker still processes it. The later c
 response to the write, so the two cannot overlap as an ordinary pair.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from dataclasses import replace

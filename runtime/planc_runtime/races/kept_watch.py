@@ -1,7 +1,5 @@
 """What a stack has learned by watching for jobs and timers, for further stacks and later runs."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection, Sequence
 from contextlib import suppress

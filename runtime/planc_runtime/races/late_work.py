@@ -5,8 +5,6 @@ do. The writes are therefore sent again in the opposite order. Each may send onl
 its first run, and nothing else may name a table or call a mock until the watch ends.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable, Collection, Sequence

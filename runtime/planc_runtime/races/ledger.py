@@ -4,8 +4,6 @@ While it records, a server's answer to each commit is held until the tables have
 no commit is visible, as over TLS or with MongoDB, each poll of the tables stands for one.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import re

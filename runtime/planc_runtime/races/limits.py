@@ -1,7 +1,5 @@
 """The search for the state in which a write works exactly once more, as with the last item."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 from math import ceil
 from typing import NamedTuple

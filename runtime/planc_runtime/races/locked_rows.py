@@ -4,8 +4,6 @@ No hold fits between that read and that change. So planc locks the rows itself, 
 both calls wait for them. By then, each statement has read what the other is about to change.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import asynccontextmanager, suppress

@@ -1,7 +1,5 @@
 """The rule for a job that has not done its work, as when it is queued before the commit."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc_runtime.races.changes import Aspect, Change, Place

@@ -5,8 +5,6 @@ write is therefore sent once more after the trials if some cluster had committed
 by its first run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 

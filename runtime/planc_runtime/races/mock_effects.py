@@ -1,7 +1,5 @@
 """What a run has asked other services to do, as the plan's mocks have recorded it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence

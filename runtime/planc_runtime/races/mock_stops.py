@@ -4,8 +4,6 @@ It shows a mail that is lost after the last commit. No statement follows that co
 write could be held, and SQLite has no answer that could be lost.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Observer of what calls do to the databases, which waits until their work has ended."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import AsyncIterator, Callable, Collection, Sequence

@@ -3,8 +3,6 @@
 Each function first decides whether the outcomes differ. A harm only names that difference.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """What the trials have in common in which a write overtakes something that is no write itself."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

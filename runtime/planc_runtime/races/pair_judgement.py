@@ -4,8 +4,6 @@ Each is compared with the serial runs of the pair. Reads come last, because thei
 replace the state that the trial has left.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace

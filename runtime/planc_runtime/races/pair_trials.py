@@ -1,7 +1,5 @@
 """The trials of two calls that overlap: one is held at a statement while the other one runs."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence

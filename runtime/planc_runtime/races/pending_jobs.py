@@ -4,8 +4,6 @@ A service may allow one export at a time, and answer the second request as it di
 The other serial runs await each job, so they would make that look like a lost update.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Collection

@@ -1,7 +1,5 @@
 """The periodic writes of a system: what its timers change while no call is running."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field

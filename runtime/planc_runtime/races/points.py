@@ -1,7 +1,5 @@
 """The statements at which a call is held or stopped, and the order in which they are tried."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Sequence
 from enum import IntEnum
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """What the progress line says while an `explore together` runs."""
 
-from __future__ import annotations
-
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.races.trials import Subject, Trial
 from planc_runtime.results.progress_messages import Phase

@@ -3,8 +3,6 @@
 An incident of any other service cannot disturb that write, so its trial is not needed.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence

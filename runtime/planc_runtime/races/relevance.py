@@ -1,7 +1,5 @@
 """The choice of the facts of a change that the oracle compares. Equal runs show what is random."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence

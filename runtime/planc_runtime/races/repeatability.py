@@ -1,7 +1,5 @@
 """The check that a write behaves as before after a restore, which reaches no cache and no file."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from decimal import Decimal
 

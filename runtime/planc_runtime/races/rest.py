@@ -4,8 +4,6 @@ The first run cannot show a job that has overtaken its response. Such a job show
 which at first lacks some of what the first one did.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable
 from dataclasses import dataclass, field, replace

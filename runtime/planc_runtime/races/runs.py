@@ -1,7 +1,5 @@
 """Runs of calls from a prepared state, one after the other. The trials are compared with these."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager

@@ -3,8 +3,6 @@
 A read that saves the whole row undoes that write. What it counts itself is not judged.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The loop that runs the trials of a block, the most promising first, and confirms each alarm."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence, Sized
 from contextlib import suppress
 from dataclasses import dataclass, field, replace

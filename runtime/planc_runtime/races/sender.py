@@ -1,7 +1,5 @@
 """Sender of the calls of `explore together`. They stay out of the history, which restores undo."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial

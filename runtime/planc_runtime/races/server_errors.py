@@ -1,7 +1,5 @@
 """The rule for a server error that only an overlap causes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 from contextlib import suppress

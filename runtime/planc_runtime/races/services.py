@@ -1,7 +1,5 @@
 """The nodes that serve the calls of `explore together`: their crashes, and their way back."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Collection, Iterable

@@ -4,8 +4,6 @@ The session saves the state before each call, and learns which calls write. For 
 restores one of these states, or else repeats the earlier steps to make fresh records.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

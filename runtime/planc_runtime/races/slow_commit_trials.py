@@ -1,7 +1,5 @@
 """The trials of a write whose commit is slow, so that a job that it has queued runs first."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """What the statements of a call say about the tables that it uses."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace

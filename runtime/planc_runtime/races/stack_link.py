@@ -4,8 +4,6 @@ Each process has its own objects for the block's calls and incidents, so a messa
 their positions. The socket is in a folder that only this user can enter.
 """
 
-from __future__ import annotations
-
 import asyncio
 import io
 import pickle

@@ -1,7 +1,5 @@
 """The calls of a block, and the states from which they are sent."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Detection of a read that keeps its old answer, because an incident has hit its cache."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The result of an attempt to stop a write half-way."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from planc_runtime.interfaces.client import Reply

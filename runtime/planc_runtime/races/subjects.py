@@ -1,7 +1,5 @@
 """The choice of what a block's trials are about: pairs, single writes, caches and limits."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass

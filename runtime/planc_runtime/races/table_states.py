@@ -1,7 +1,5 @@
 """The states of a held cluster's tables, between which `planc init` moves while it replays."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Sequence

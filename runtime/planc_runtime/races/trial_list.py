@@ -1,15 +1,10 @@
 """The list of a block's trials in the report: what each one did, and how it ended."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from planc_runtime.races.trials import ListedTrial
 from planc_vocabulary.overlaps import Incident
-
-if TYPE_CHECKING:
-    from planc_runtime.races.trials import Alarm, Subject, Trial
+lazy from planc_runtime.races.trials import Alarm, Subject, Trial
 
 NO_DIFFERENCE, ALLOWED, VOID, LEFT_OUT = "no difference", "allowed", "tested nothing", "left out"
 NOT_NEEDED = "not needed"

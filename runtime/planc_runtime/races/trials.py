@@ -1,7 +1,5 @@
 """The types that the trials of pairs and those of single writes have in common."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Mapping, Sequence

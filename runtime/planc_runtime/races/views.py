@@ -1,7 +1,5 @@
 """What the structured reads of a block show, and whether that tells a trial from serial runs."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence

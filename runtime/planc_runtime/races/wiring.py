@@ -1,7 +1,5 @@
 """Construction of the components of one `explore together`, which live as long as it runs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import AsyncExitStack, closing, suppress
 

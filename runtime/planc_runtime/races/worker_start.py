@@ -3,8 +3,6 @@
 A job that nobody takes changes no table, and a restore deletes the rows of a worker's start.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ A verdict depends only on the history, so it can be computed again later, on ano
 larger budget or with another model. The joined history of a plan is checked one scenario at a time.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

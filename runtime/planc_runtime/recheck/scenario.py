@@ -1,7 +1,5 @@
 """The output of `planc recheck` for a scenario's folder."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import contextmanager

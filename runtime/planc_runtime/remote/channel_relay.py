@@ -1,7 +1,5 @@
 """Relay of the channel to a held cluster over the connection between a command and its runner."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Awaitable, Callable

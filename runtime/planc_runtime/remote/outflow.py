@@ -1,7 +1,5 @@
 """The direction of a forwarded connection that leads from its socket into the tunnel."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Callable

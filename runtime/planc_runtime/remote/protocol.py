@@ -7,8 +7,6 @@ that belong to one pytest session have its number in `session`.
     from the runner:  ready, heartbeat, file, progress, channel, exit, failure, closed
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import zlib

@@ -1,7 +1,5 @@
 """Writer of the runner's copy of the project, from the command's messages."""
 
-from __future__ import annotations
-
 import glob
 import os
 import shutil

@@ -3,8 +3,6 @@
 A scenario's files are sent before the progress line that ends the scenario.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

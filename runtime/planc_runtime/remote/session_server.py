@@ -1,7 +1,5 @@
 """The runner's end of the connection to the `planc` command, which is also its lifeline."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from contextlib import suppress

@@ -8,8 +8,6 @@ to a runner. Only the command opens connections. The messages are those of `prot
     in both ways:      data, ack, eof, reset
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import struct

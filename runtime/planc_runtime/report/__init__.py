@@ -5,15 +5,13 @@ rendered again at any time from those folders alone (`python -m planc_runtime.re
 the run was killed.
 """
 
-from __future__ import annotations
-
 from planc_runtime.report.assemble import Analysis, analyze, assemble, render, render_coverage
 from planc_runtime.report.code_coverage import RunCoverage, find_uninstrumented
-from planc_runtime.report.coverage_migration import convert_go_counters
 from planc_runtime.report.model import WORST_FIRST
 from planc_runtime.report.plain_text import in_short
-from planc_runtime.report.rerun import Rerun, is_stale
 from planc_runtime.report.results_reader import read_run, record_interruption
+lazy from planc_runtime.report.coverage_migration import convert_go_counters
+lazy from planc_runtime.report.rerun import Rerun, is_stale
 
 __all__ = [
     "WORST_FIRST",

@@ -1,7 +1,5 @@
 """The command `python -m planc_runtime.report DIR`, which renders the reports of a run again."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 from pathlib import Path

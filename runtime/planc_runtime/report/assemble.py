@@ -3,8 +3,6 @@
 `planc run` evaluates its gates between the two steps, so each file is rendered once.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
@@ -13,11 +11,9 @@ from pathlib import Path
 from planc_host.atomic_files import write_atomically
 from planc_runtime.report import html, junit, markdown, summary_json, trend_store
 from planc_runtime.report.code_coverage import RunCoverage, collect_coverage
-from planc_runtime.report.coverage_table import coverage_table
 from planc_runtime.report.join_jsonl import join_lines
 from planc_runtime.report.model import PlanReport, RunReport
 from planc_runtime.report.regressions import measure_trends
-from planc_runtime.report.rerun import as_scenario
 from planc_runtime.report.results_reader import SCENARIOS, plan_order, read_run
 from planc_runtime.results.carried_results import read_carried
 from planc_runtime.results.coverage_totals import Coverage
@@ -27,6 +23,9 @@ from planc_runtime.results.manifest import RUN_COVERAGE
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict, read_gates
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.write_errors import explain_write_errors
+lazy from planc_runtime.report.coverage_files import write_coverage
+lazy from planc_runtime.report.coverage_table import coverage_table
+lazy from planc_runtime.report.rerun import as_scenario
 
 INDEX = "index.html"
 TRENDS = "trends.html"
@@ -87,8 +86,6 @@ def render(analysis: Analysis, gates: GateResults | None = None) -> Assembled:
     code = coverage_table(coverage, gates) if coverage else None
     with explain_write_errors(reports):
         if coverage is not None and code is not None:
-            from planc_runtime.report.coverage_files import write_coverage
-
             write_coverage(run, coverage)
             write_atomically(reports / RUN_COVERAGE / "table.md", markdown.render_coverage(code))
         measured = coverage.plans if coverage else {}
@@ -111,8 +108,6 @@ def render(analysis: Analysis, gates: GateResults | None = None) -> Assembled:
 
 def render_coverage(reports: Path) -> Path | None:
     """Write only the coverage reports, and return their index. Raises CannotRun."""
-    from planc_runtime.report.coverage_files import write_coverage
-
     with explain_write_errors(reports):
         if (coverage := collect_coverage(run := read_run(reports))) is None:
             return None

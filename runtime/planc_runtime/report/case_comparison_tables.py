@@ -4,8 +4,6 @@ Each row is a case, and each column is an expectation on a measure. For a case t
 times (`--repeat 20`), the row shows the median and the range.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
@@ -18,12 +16,12 @@ from pydantic import Field
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.interfaces.text_conversion import scalar_text
-from planc_runtime.interfaces.unit_formatting import show, show_literal
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
 from planc_runtime.results.json_record import Record
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.common_prefix import common_prefix_length
 from planc_vocabulary.phrases import plural, shorten
+lazy from planc_runtime.interfaces.unit_formatting import show, show_literal
 
 ROWS = 100
 """The maximum number of rows. The other cases appear in the scenarios' own summaries."""

@@ -1,7 +1,5 @@
 """Collection of the code coverage of a run's scenarios, for its reports and its gates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -10,6 +8,10 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.results.coverage_totals import Coverage
 from planc_runtime.results.scenario_coverage import FOLDER, FileCoverage, ScenarioCoverage
+lazy from planc_runtime.code_coverage.conversion import complete, convert
+lazy from planc_runtime.code_coverage.denominator import find_denominator
+lazy from planc_runtime.code_coverage.run_coverage import MeasuredScenario, merge
+lazy from planc_runtime.code_coverage.source_tree import SourceTree
 
 
 @dataclass(frozen=True)
@@ -37,11 +39,6 @@ def collect_coverage(run: RunReport) -> RunCoverage | None:
     ]
     if not found:
         return None
-    # Most runs have no coverage data and should not pay for importing `coverage`.
-    from planc_runtime.code_coverage.conversion import complete, convert
-    from planc_runtime.code_coverage.run_coverage import MeasuredScenario, merge
-    from planc_runtime.code_coverage.source_tree import SourceTree
-
     tree = SourceTree(_project_root(found[0][0], found[0][2], run.folder))
     # A scenario that was cut off has only the languages' own data.
     scenarios = [
@@ -64,9 +61,6 @@ def collect_coverage(run: RunReport) -> RunCoverage | None:
 
 def find_uninstrumented(plans: Iterable[Path], root: Path) -> set[str]:
     """Return the files that the programs of some plans contain without counters."""
-    from planc_runtime.code_coverage.denominator import find_denominator
-    from planc_runtime.code_coverage.source_tree import SourceTree
-
     records = (ScenarioCoverage.find(each) for plan in plans for each in plan.glob("scenarios/*"))
     return set(find_denominator(SourceTree(root), list(filter(None, records)), ()).uninstrumented)
 

@@ -5,8 +5,6 @@ began before the first operation is drawn before it. Of a cycle of transactions,
 account, it shows the dependency that points furthest back in time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum

@@ -6,8 +6,6 @@ preserves that order exactly and makes each bar as wide as its label. Long idle 
 breaks, labelled with their length. Active faults are shaded behind the bars.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

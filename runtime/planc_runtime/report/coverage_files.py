@@ -1,7 +1,5 @@
 """Writing of the coverage files of a run and of its plans: Cobertura, LCOV and browsable pages."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

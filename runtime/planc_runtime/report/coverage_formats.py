@@ -1,7 +1,5 @@
 """Rendering of code coverage for other tools, with paths relative to the project."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Collection, Iterator, Sequence
 from xml.sax.saxutils import escape, quoteattr

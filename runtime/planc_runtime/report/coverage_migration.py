@@ -3,13 +3,13 @@
 This is the part of `planc_formats.migrations` that needs the readers of coverage data.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
 from planc_runtime.results.scenario_coverage import FOLDER, ScenarioCoverage
+lazy from planc_runtime.code_coverage.conversion import convert
+lazy from planc_runtime.code_coverage.source_tree import SourceTree
 
 
 class ConvertedFile(NamedTuple):
@@ -26,10 +26,6 @@ def convert_go_counters(plan: Path, root: Path) -> Iterator[ConvertedFile]:
     }
     if not counters:
         return
-    # Most runs have no such data and should not pay for importing `coverage`.
-    from planc_runtime.code_coverage.conversion import convert
-    from planc_runtime.code_coverage.source_tree import SourceTree
-
     tree = SourceTree(root)
     for scenario, counter in counters.items():
         if ScenarioCoverage.find(scenario) is not None:

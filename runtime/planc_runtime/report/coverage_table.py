@@ -1,7 +1,5 @@
 """The table of code coverage by component and plan, for the HTML index and for summary.md."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

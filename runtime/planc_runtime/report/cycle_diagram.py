@@ -1,7 +1,5 @@
 """Layout of a dependency cycle: transactions on an ellipse, joined by labelled arrows."""
 
-from __future__ import annotations
-
 import math
 import textwrap
 from collections.abc import Mapping, Sequence

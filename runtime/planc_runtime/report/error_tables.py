@@ -1,7 +1,5 @@
 """The errors of a run by their origin, in tables that add up with that of the load."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ Two scenarios have the same cause if their reasons differ only in numbers, such 
 operation counts.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Code coverage shows which lines ran, and fault coverage shows which situations o
 crashes only followers has never tested the loss of its leader, whatever its code coverage is.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 

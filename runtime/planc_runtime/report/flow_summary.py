@@ -1,7 +1,5 @@
 """Statistics of a scenario's flows, their requests and its streams, for the HTML report."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_runtime.history.operation_kinds import CONNECT, DELIVERY, FLOW, REQUEST

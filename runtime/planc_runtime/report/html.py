@@ -9,8 +9,6 @@ log lines. `tests/runtime/report/test_browser.py` opens a page with 100,000 oper
 and zooms it.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -25,7 +23,6 @@ from markupsafe import Markup, escape
 
 from planc_host.text_sanitizer import name_controls
 from planc_runtime.report import inline_assets
-from planc_runtime.report.coverage_table import CoverageTable
 from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.fault_coverage import fault_coverage
 from planc_runtime.report.model import WORST_FIRST, RunReport
@@ -40,6 +37,7 @@ from planc_runtime.results.coverage_totals import Coverage
 from planc_runtime.results.manifest import RUN_COVERAGE
 from planc_runtime.results.quality_gate_results import GateResults
 from planc_vocabulary.phrases import plural
+lazy from planc_runtime.report.coverage_table import CoverageTable
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
 

@@ -6,8 +6,6 @@ browsers inflate asynchronously and printing does not wait for that. The page's 
 Policy allows only the one script whose digest it names.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """Concatenation of the scenarios' event logs into one file per plan."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

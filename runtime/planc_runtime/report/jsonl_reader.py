@@ -1,7 +1,5 @@
 """Tolerant reader for JSON Lines files, which a killed run may leave truncated or missing."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from pathlib import Path

@@ -7,8 +7,6 @@ A known bug is a skip of the type `xfailed`. A scenario with titled parts has a 
 and one of its own only for a result that no part has, so that each failure is counted once.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, count

@@ -5,8 +5,6 @@ dropped in this order until it fits: most failure details, the rows of passed sc
 tables of measurements. The text then refers to the HTML index, which has everything.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -14,7 +12,6 @@ from html import escape as as_markup
 
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.report.case_comparison_tables import Line, Table, tables
-from planc_runtime.report.coverage_table import CoverageTable
 from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, idle_faults, in_short, seconds, totals
@@ -23,6 +20,7 @@ from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.quality_gate_results import GateResults
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.phrases import shorten
+lazy from planc_runtime.report.coverage_table import CoverageTable
 
 MAX_LENGTH = 56_000
 """The maximum number of characters, which leaves room for the gates above."""

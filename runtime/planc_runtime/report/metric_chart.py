@@ -4,8 +4,6 @@ Labels identify the nodes, and only the node that violated the expectation has i
 line is interrupted where a node had no sample.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Data classes that hold the results of a run, its plans and their scenarios for the reports."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 Logs whose growth was not recorded are shown without timestamps.
 """
 
-from __future__ import annotations
-
 import os
 from bisect import bisect_left
 from collections.abc import Sequence

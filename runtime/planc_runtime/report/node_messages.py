@@ -3,8 +3,6 @@
 If a page cannot hold all messages, it keeps those nearest to the first failure and to the faults.
 """
 
-from __future__ import annotations
-
 from itertools import accumulate, pairwise
 from pathlib import Path
 from typing import Any

@@ -4,8 +4,6 @@ The log records role changes, node starts and exits, and faults as separate even
 them into gapless segments, which the timeline and the fault coverage table share.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path

@@ -6,8 +6,6 @@ sample of the rest. The throughput, error and percentile bands are computed here
 operations, so they do not depend on the sample.
 """
 
-from __future__ import annotations
-
 import math
 from array import array
 from collections.abc import Collection, Sequence

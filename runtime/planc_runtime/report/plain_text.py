@@ -1,7 +1,5 @@
 """Plain-text rendering of verdicts, for the terminal and for JUnit."""
 
-from __future__ import annotations
-
 import re
 
 from planc_host.text_sanitizer import sanitize

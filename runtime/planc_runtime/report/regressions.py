@@ -6,8 +6,6 @@ also compared with the first five. Otherwise a gradual regression would never be
 regressed value would become the norm after a few more runs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from math import isfinite
 from statistics import median

@@ -5,8 +5,6 @@ those that it has not replaced return to their folders. The verdict, the gates a
 see one run. A pass from before a change of the sources is stale, and only JUnit still lists it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from pathlib import Path

@@ -3,8 +3,6 @@
 Unfinished scenarios are interrupted.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import suppress
@@ -13,10 +11,10 @@ from pathlib import Path
 
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.results import manifest
-from planc_runtime.results.events import last_event
 from planc_runtime.results.manifest import line_number
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.format_versions import UnsupportedVersion
+lazy from planc_runtime.results.events import last_event
 
 SCENARIOS = "scenarios"
 _RUN_MARKERS = frozenset({manifest.FILE_NAME, "summary.md", "pytest.log"})

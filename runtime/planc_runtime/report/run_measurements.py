@@ -1,7 +1,5 @@
 """Extraction of a run's measured values, keyed so that they can be compared across runs."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
@@ -13,10 +11,10 @@ from typing import Any, NamedTuple
 
 from planc_host.output_folders import file_name
 from planc_runtime.interfaces.text_conversion import scalar_text
-from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.report.model import PlanReport
 from planc_runtime.results.detection_power import power_of
 from planc_runtime.results.summary import ScenarioSummary
+lazy from planc_runtime.interfaces.unit_formatting import show_literal
 
 MAX_TIMES = 12
 """An expectation that is evaluated more often than this is reduced to the median of its values."""

@@ -1,7 +1,5 @@
 """Counting of scenario verdicts by severity level, for the report's summary."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from planc_runtime.report.model import WORST_FIRST, RunReport

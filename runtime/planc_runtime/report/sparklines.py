@@ -2,8 +2,6 @@
 earlier runs.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Builders for the `summary.json` of a plan and of a run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from pathlib import Path
 

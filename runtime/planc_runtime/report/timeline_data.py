@@ -5,8 +5,6 @@ plan has very many scenarios, as with `--repeat 200`, those that passed are the 
 timeline.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -27,6 +25,7 @@ from planc_runtime.report.operation_columns import (
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.results.times_of_interest import failed_at, focus_of
 from planc_vocabulary.result_kinds import OFFENDERS
+lazy from planc_runtime.report.node_messages import read_messages
 
 PAGE = 200_000
 """The maximum number of individual operations on a page, shared by all its scenarios."""
@@ -80,9 +79,6 @@ def timeline_data(
     data = _data(summary, scenario_events, columns, limit, logs)
     data["failed_at"] = failure
     if (scenario.folder / MESSAGES).is_file():
-        # Imported late, because only a simulation of several nodes has messages.
-        from planc_runtime.report.node_messages import read_messages
-
         focus, share = focus_of(summary, length), 1 / len(shares.drawn)
         data["messages"] = read_messages(scenario.folder / MESSAGES, focus, share)
     return inline_assets.packed(data)

@@ -1,7 +1,5 @@
 """Layout of the charts that show each measurement over successive runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from math import inf, isinf

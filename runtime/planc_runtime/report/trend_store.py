@@ -5,8 +5,6 @@ scenarios' summaries, so rebuilding the reports adds nothing. If the file is loc
 from another program, only the trends are lost.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import json

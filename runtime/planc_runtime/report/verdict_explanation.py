@@ -1,7 +1,5 @@
 """The explanation of a verdict that has no story, such as a pass or an error."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus

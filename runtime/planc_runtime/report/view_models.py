@@ -1,7 +1,5 @@
 """View models that prepare scenario and plan results for the HTML report templates."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice
@@ -35,8 +33,12 @@ from planc_runtime.results.manifest import line_number
 from planc_runtime.results.part_verdicts import PartResult, part_results
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.output_terms import explain_terms
+lazy from planc_runtime.report.conflict_diagram import first_conflict
+lazy from planc_runtime.report.counterexample_diagram import draw as draw_counterexample_diagram
+lazy from planc_runtime.report.cycle_diagram import draw as draw_cycle_diagram
+lazy from planc_runtime.report.metric_chart import charts
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.report import counterexample_diagram, cycle_diagram
     from planc_runtime.report.conflict_diagram import Conflict
     from planc_runtime.report.metric_chart import Chart
@@ -245,9 +247,6 @@ def _scenario(
 def _conflict(summary: ScenarioSummary) -> Conflict | None:
     if summary.verdict is not ScenarioVerdict.FAILED:
         return None
-    # A run that passes does not pay for this import.
-    from planc_runtime.report.conflict_diagram import first_conflict
-
     return first_conflict(summary)
 
 
@@ -257,19 +256,14 @@ def _counterexample(
     evidence = expectation.data.get("evidence")
     if not isinstance(evidence, dict):
         return CounterexampleView(expectation, None, None)
-    from planc_runtime.report import counterexample_diagram, cycle_diagram
-
-    graph = cycle_diagram.draw(evidence)
-    bars = None if graph else counterexample_diagram.draw(evidence, summary.faults)
+    graph = draw_cycle_diagram(evidence)
+    bars = None if graph else draw_counterexample_diagram(evidence, summary.faults)
     return CounterexampleView(expectation, bars, graph)
 
 
 def _charts(summary: ScenarioSummary, length: float) -> Sequence[Chart]:
     if not any("series" in each.data for each in summary.expectations):
         return ()
-    # Imported late, because few scenarios have a metric.
-    from planc_runtime.report.metric_chart import charts
-
     return charts(summary.expectations, summary.faults, length)
 
 

@@ -4,8 +4,6 @@ Its rows are an operation, the last right answer, the faults, the first wrong an
 replicas finally hold. An account that is built from a counterexample has only some of them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from planc_runtime.history.witness import Holding, Replica, Witness

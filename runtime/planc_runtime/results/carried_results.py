@@ -1,7 +1,5 @@
 """Schema of `carried.json`, which has the earlier results of the tests that `--lf` did not run."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from pydantic import Field

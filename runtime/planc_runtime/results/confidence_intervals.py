@@ -1,7 +1,5 @@
 """Wilson score confidence interval for a proportion, such as a failure rate."""
 
-from __future__ import annotations
-
 import math
 
 Z_95 = 1.959963984540054

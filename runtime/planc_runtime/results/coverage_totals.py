@@ -1,15 +1,13 @@
 """The code coverage of a plan or of a run, from which every report and gate takes its figures."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from planc_host.path_containment import is_below
-from planc_runtime.results.percentages import percent
 from planc_runtime.results.scenario_coverage import FileCoverage, Omission, OmissionKind
 from planc_vocabulary.phrases import first_few
+lazy from planc_runtime.results.percentages import percent
 
 REST = "."
 """The component of the files that belong to no other."""

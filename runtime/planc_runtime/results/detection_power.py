@@ -2,14 +2,12 @@
 anomalies that it detected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.results.confidence_intervals import wilson
 from planc_vocabulary.phrases import join_words
+lazy from planc_runtime.results.confidence_intervals import wilson
 
 KEY = "power"
 """The key in a verdict's data, and therefore in each expectation in `summary.json`."""

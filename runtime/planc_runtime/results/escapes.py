@@ -4,8 +4,6 @@ Programs differ in which characters they escape, and they escape each other's ou
 spellings of a value are therefore too many to list, and a search has to decode the text.
 """
 
-from __future__ import annotations
-
 import html
 import json
 import re

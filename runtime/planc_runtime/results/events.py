@@ -1,7 +1,5 @@
 """Typed reader for `events.jsonl`, the event log of a scenario."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Iterator, Sequence

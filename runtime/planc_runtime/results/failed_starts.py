@@ -1,7 +1,5 @@
 """Recognition of an error that came before any fault, because a cluster did not start."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from planc_runtime.results.events import Event, ScenarioEvent

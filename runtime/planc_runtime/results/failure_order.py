@@ -4,8 +4,6 @@ Most results are recorded as they occur. Exits and invariants are watched in the
 recorded at the end, when the steps that have failed because of them are already there.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import inf
 

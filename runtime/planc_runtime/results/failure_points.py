@@ -4,8 +4,6 @@ The hunt writes it for a run, which continues it and writes it back before each 
 survives the cluster, which a violation makes useless for further trials.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from enum import StrEnum
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The stories of a scenario as labelled rows for the HTML report, and as lines for all the rest."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple
@@ -14,6 +12,11 @@ from planc_runtime.results.story import WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.phrases import shorten
 from planc_vocabulary.result_kinds import DIFFERENCES, ResultKind
+lazy from planc_host.text_wrapping import wrapped
+lazy from planc_runtime.results.account_rows import account_rows, fault_text, replica_rows
+lazy from planc_runtime.results.failure_order import in_order_seen
+lazy from planc_runtime.results.fault_selection import described, disturbances
+lazy from planc_runtime.results.story_builder import stories_of_differences, story_of
 
 WHOLE_LISTS = "`-v` and the report have the rest of each list that ends with a count"
 _IN_FULL, LISTED = 3, 6
@@ -61,8 +64,6 @@ class ReportedStory:
 
     @property
     def rows(self) -> list[Row]:
-        from planc_runtime.results.account_rows import replica_rows
-
         rows = story_rows(self.story)
         for each in self.also[:_IN_FULL]:
             promise = f"  {each.promise}\n" if len(each.promise) <= _BRIEF else " "
@@ -86,8 +87,6 @@ def failures_of(summary: ScenarioSummary) -> list[ExpectationSummary]:
     groups = [[e for e in summary.expectations if e.result is result] for result in results]
     if not any(groups):
         return []
-    from planc_runtime.results.failure_order import in_order_seen
-
     return [each for group in groups for each in in_order_seen(group)]
 
 
@@ -105,9 +104,6 @@ def stories_of(summary: ScenarioSummary) -> list[ReportedStory]:
     """Return one story for each violation, however many checks have seen it."""
     reported: list[ReportedStory] = []
     for rounds in by_statement(failures_of(summary)):
-        # A run that passes does not pay for this import.
-        from planc_runtime.results.story_builder import stories_of_differences, story_of
-
         first = rounds[0]
         if DIFFERENCES in first.data:
             reported += (ReportedStory(each, rounds) for each in stories_of_differences(first))
@@ -136,8 +132,6 @@ def story_rows(story: Story) -> list[Row]:
 
 
 def evidence_rows(story: Story) -> list[Row]:
-    from planc_runtime.results.account_rows import account_rows, fault_text
-
     if story.witness:
         requests = (shorten(each.request, _QUOTED) for each in story.exchanges)
         rows = [Row(*each) for each in account_rows(story, story.witness, requests)]
@@ -295,9 +289,6 @@ class _Page:
             self.heading(each.line, f"all evidence of `{each.text}`")
             for line in (each.measured, *each.evidence, *each.log_lines):
                 self.add("    ", line)
-        from planc_runtime.results.account_rows import fault_text
-        from planc_runtime.results.fault_selection import described, disturbances
-
         rows = background_rows(summary)
         if any(each.story.other_faults for each in stories_of(summary)):
             rows += (Row("fault", fault_text(described(e))) for e in disturbances(summary.faults))
@@ -320,8 +311,6 @@ class _Page:
 
     def add(self, label: str, text: str, role: Role = "detail") -> None:
         """Add a text with a hanging indent. A command is never wrapped, so it can be copied."""
-        from planc_host.text_wrapping import wrapped
-
         indent = self.margin + " " * len(label)
         for place, part in enumerate(sanitize(text).split("\n")):
             line = (indent if place else self.margin + label) + part

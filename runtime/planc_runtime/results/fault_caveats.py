@@ -1,16 +1,11 @@
 """The sentences that say what a scenario's faults left out, or did besides their purpose."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_vocabulary.phrases import first_few
-
-if TYPE_CHECKING:
-    from planc_runtime.results.fault_summary import FaultSummary
+lazy from planc_runtime.results.fault_summary import FaultSummary
 
 _MAX_LISTED = 3
 

@@ -3,8 +3,6 @@
 The selection goes by time and by what a kind of fault can do. It proves no cause.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import takewhile
 from math import inf

@@ -1,7 +1,5 @@
 """Writer for JUnit XML, in the subset of the format that Jenkins and Surefire accept."""
 
-from __future__ import annotations
-
 import os
 import re
 import xml.etree.ElementTree as ET

@@ -3,8 +3,6 @@
 A mark on one check needs no rule here, because its failure is stored as a result of its own.
 """
 
-from __future__ import annotations
-
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ScenarioSummary

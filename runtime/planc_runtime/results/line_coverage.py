@@ -1,7 +1,5 @@
 """Reader for the `coverage.xml` of plans."""
 
-from __future__ import annotations
-
 import json
 import os
 import xml.etree.ElementTree as ET

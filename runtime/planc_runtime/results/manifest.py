@@ -6,8 +6,6 @@ belong to the last run, which scenarios did not run, and why nothing ran. Withou
 results count as one run. The functions that write raise CannotRun if the directory is not writable.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from hashlib import sha256

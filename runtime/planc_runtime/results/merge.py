@@ -4,8 +4,6 @@ A run that finds the report directory locked writes to a side directory. These f
 results into the main directory. They do not render reports, and they raise CannotRun.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Sequence

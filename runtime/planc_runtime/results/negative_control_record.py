@@ -2,8 +2,6 @@
 --controls` injects to test its expectations.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from pydantic import Field

@@ -4,8 +4,6 @@ A part has the results of the checks that it began. What no part has begun, such
 exits, decides only the verdict of the whole scenario.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The trials of partial power cuts, which follow from what a plain one has rolled back."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Formatting of shares, so that the terminal, the reports and the gates show the same figure."""
 
-from __future__ import annotations
-
 
 def percent(share: float) -> str:
     """Format a share as a percentage that is never rounded to exactly 0 % or 100 %."""

@@ -4,19 +4,16 @@ Each line is one object with a `kind` and the fields of one class below. Every p
 environment with planc imports this module, so it uses only the standard library.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, fields
 from enum import StrEnum
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_vocabulary.phrases import shorten
-
-if TYPE_CHECKING:
-    from planc_runtime.results.summary import ScenarioSummary
+lazy from planc_runtime.results.part_verdicts import part_results
+lazy from planc_runtime.results.summary import ScenarioSummary
 
 OK_VERDICTS = frozenset({"passed", "skipped", "xfailed"})
 """The verdicts that do not fail a build."""
@@ -163,8 +160,6 @@ class ScenarioResult:
 
     @classmethod
     def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
-        from planc_runtime.results.part_verdicts import part_results
-
         remarks = (*summary.caveats, *summary.remarks)
         failed = (each.line for each in summary.expectations if each.result == "failed")
         return cls(

@@ -1,7 +1,5 @@
 """One-sentence definitions of the history properties, for readers who do not know their names."""
 
-from __future__ import annotations
-
 MEANING = {
     "linearizable": "each operation takes effect atomically between its call and its response",
     "sequential": "all operations fit one total order that respects each client's own order",

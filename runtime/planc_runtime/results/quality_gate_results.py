@@ -1,7 +1,5 @@
 """Schema, reader and writer for `gates.json`, which stores the quality gate results of a run."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from pathlib import Path
 from typing import Any

@@ -4,8 +4,6 @@ The dispatchers of pytest and a hunt each observe what may have disturbed a scen
 them decides what that excuses. `engine/attempts` decides on the runs within one scenario.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 
 from planc_runtime.results.summary import ScenarioVerdict

@@ -3,8 +3,6 @@
 Every command claims its outputs before it runs anything, so it replaces only planc's own files.
 """
 
-from __future__ import annotations
-
 import glob
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The remarks of all scenarios of a run, each stated once with the places where it applies."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Sequence
 

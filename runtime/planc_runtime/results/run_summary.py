@@ -1,7 +1,5 @@
 """Schema of the `summary.json` files that hold the results of one plan and of a whole run."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from pydantic import Field

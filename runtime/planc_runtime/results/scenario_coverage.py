@@ -3,8 +3,6 @@
 Paths are relative to the project's root, so results from several hosts can be merged.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from enum import StrEnum
 from pathlib import Path

@@ -4,8 +4,6 @@ One path that a store of CI artifacts cannot read or hold makes it reject a whol
 follows links, which could publish files of the host.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

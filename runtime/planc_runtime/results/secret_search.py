@@ -1,7 +1,5 @@
 """Search for secret values in bytes, in all their spellings and in linear time."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import json
@@ -14,7 +12,6 @@ from itertools import accumulate, chain, compress, count
 from typing import Protocol
 
 from planc_host.secret_variables import CREDENTIAL_IN_TEXT
-from planc_runtime.results.escapes import decodings
 from planc_runtime.results.word_search import (
     CUT,
     LONG,
@@ -25,6 +22,7 @@ from planc_runtime.results.word_search import (
     common_length,
     is_part_of_word,
 )
+lazy from planc_runtime.results.escapes import decodings
 
 _WINDOW = 1 << 20
 """The bytes that are decoded at a time, because a node's files can be larger than the memory."""

@@ -1,7 +1,5 @@
 """The story of one failure, which the terminal, pytest, JUnit and the reports all render."""
 
-from __future__ import annotations
-
 from pydantic import Field
 
 from planc_runtime.history.witness import Witness

@@ -4,8 +4,6 @@ It needs no history and no logs. The engine adds what only a run knows in
 `engine.explain.story_details`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from math import inf

@@ -6,8 +6,6 @@ killed run leaves a scenario that is neither missing nor passed. When the verdic
 is replaced. The pytest plug-in then adds what happened around the scenario.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from enum import StrEnum
 from pathlib import Path

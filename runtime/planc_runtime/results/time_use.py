@@ -1,7 +1,5 @@
 """The part of `summary.json` that says where the real time of a run went."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 

@@ -1,24 +1,16 @@
 """The times of a run that a reader looks at first, around which its logs and messages are kept."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from planc_runtime.results.failure_text import ReportedStory, stories_of
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.result_kinds import ResultKind
-
-if TYPE_CHECKING:
-    from planc_runtime.interfaces.message_selection import Focus
+lazy from planc_runtime.interfaces.message_selection import Focus
+lazy from planc_runtime.results.story_builder import period_of
 
 
 def failed_at(summary: ScenarioSummary, length: float) -> float | None:
     """Return when the first failure of a run showed, or None if it has none."""
     if (reported := _first_failure(summary)) is None:
         return None
-    # A run that passes does not pay for this import.
-    from planc_runtime.results.story_builder import period_of
-
     failure, witness = reported.rounds[0], reported.story.witness
     if witness and failure.kind is not ResultKind.UNEXPECTED_EXIT:
         return witness.read_at or (witness.wrong_at if witness.wrong_at < length else witness.sent)

@@ -2,8 +2,6 @@
 `summary.json` of a run.
 """
 
-from __future__ import annotations
-
 from planc_runtime.results.json_record import Record
 
 

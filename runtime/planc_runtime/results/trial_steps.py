@@ -5,8 +5,6 @@ prints them as a plan (`planc.hunt.points.scripts`), for a trial with its own cl
 for a finding. A finding therefore does what the trial did.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from enum import Enum, auto
 

@@ -7,8 +7,6 @@ A hunt and the choice between the two runs call `verdict_of` with the kinds of r
 tolerate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from enum import Enum, auto
 

@@ -1,7 +1,5 @@
 """Translation of file system errors in the report directory into messages with a fix."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import tempfile

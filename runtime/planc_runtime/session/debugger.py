@@ -4,8 +4,6 @@
 session until the session ends. A session that is started with pytest directly already has it.
 """
 
-from __future__ import annotations
-
 import contextvars
 import os
 import pdb

@@ -3,12 +3,12 @@
 Modules also run without the compiler, which validates the file and reports its errors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
+
+lazy import yaml
 
 from planc_host.text_files import decode_text
 
@@ -19,8 +19,6 @@ def read_settings(root: Path) -> Mapping[str, Any]:
     """Return the settings of a project. A missing or invalid file has none."""
     for name in FILES:
         if (root / name).is_file():
-            import yaml
-
             with suppress(OSError, ValueError, TypeError, yaml.YAMLError):
                 return dict(yaml.safe_load(decode_text((root / name).read_bytes())))
     return {}

@@ -6,13 +6,13 @@ pytest directly set the same fields with the other `--planc-*` options. Every py
 environment with planc imports this module, so it uses only the standard library.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, fields
 from pathlib import Path
 from typing import Any, TypedDict
+
+lazy from planc_vocabulary.backend_choice import offered_backends
 
 REQUEST_OPTION = "--planc-request"
 TERMINAL_VARIABLE = "PLANC_TERMINAL"
@@ -118,9 +118,6 @@ class SessionRequest:
     @property
     def backends(self) -> tuple[str, ...]:
         """The backends on which its scenarios may run."""
-        # Sessions without a scenario do not pay for this import.
-        from planc_vocabulary.backend_choice import offered_backends
-
         return offered_backends(self.backend, is_chosen=self.is_backend_chosen)
 
     def control_for(self, test: str) -> str | None:

@@ -1,7 +1,5 @@
 """The tests of a suite on which a hunt can rely, according to its executions before any fault."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from planc_runtime.suites.execution import COMMAND, Execution, listed

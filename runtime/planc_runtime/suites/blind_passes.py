@@ -5,8 +5,6 @@ the scenario's own executions decide, the command runs once more against a broke
 private files. That comes last, because the command may also change other clusters.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 

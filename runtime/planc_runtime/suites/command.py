@@ -1,7 +1,5 @@
 """Executor of a workload's test command, on a client host of the test network."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sys
@@ -35,6 +33,8 @@ from planc_runtime.suites.output import keep_output
 from planc_runtime.suites.reports import Reports
 from planc_runtime.suites.stub import CannotStub, Stub
 from planc_runtime.suites.traffic import Traffic
+lazy from planc_runtime.engine.startup.command_files import words_in
+lazy from planc_runtime.engine.startup.withheld_builds import require_real_files
 
 _LAUNCHER = (sys.executable, "-I", "-S", str(Path(__file__).with_name("launcher.py")))
 _SHELL_OPERATORS = frozenset({"&&", "||", "|", ">", "2>&1"})
@@ -141,9 +141,6 @@ class SuiteCommand:
             advice = "install it, or write its path from the project's root"
             raise CannotRun(error.message, help=_SHELL_HELP if "=" in name else advice) from None
         if self.config.builds.withheld is not None:
-            from planc_runtime.engine.startup.command_files import words_in
-            from planc_runtime.engine.startup.withheld_builds import require_real_files
-
             named = [root / word for word in words_in([program, *arguments])]
             require_real_files(named, what, self.config)
         command_coverage.skip(Unmeasured.TESTS, [program], root, env)

@@ -1,7 +1,5 @@
 """What speaks against an execution of a test command in which no test has failed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from planc_runtime.engine.state.fault_periods import Period, end_of, overlaps_any

@@ -1,7 +1,5 @@
 """The environment of a test command."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

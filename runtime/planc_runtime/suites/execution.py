@@ -1,7 +1,5 @@
 """The result of one execution of a test command."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Factory of the runner of a suite, which registers its host."""
 
-from __future__ import annotations
-
 from planc_host.platform_support import with_backend
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.control_hooks import ControlHooks

@@ -4,8 +4,6 @@ A fault that falls between two requests has tested nothing, so some request must
 unanswered while it is active.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from math import inf
 

@@ -1,7 +1,5 @@
 """The result of each test in the JUnit reports of one execution of a test command."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence

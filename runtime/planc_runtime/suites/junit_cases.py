@@ -1,7 +1,5 @@
 """Parser of JUnit XML, which has no standard, into the entries that a runner has recorded."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

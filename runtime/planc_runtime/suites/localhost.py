@@ -1,7 +1,5 @@
 """Forwarder from the `localhost` of a test command to the nodes, for suites with fixed URLs."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import struct

@@ -4,8 +4,6 @@ A process can run long without a request, and a suite with an in-process test cl
 result passes whatever the cluster does.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager, nullcontext

@@ -1,7 +1,5 @@
 """The redacted log of the output of a test command."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from planc_runtime.plan.values.excerpts import redacted

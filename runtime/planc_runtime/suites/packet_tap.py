@@ -1,7 +1,5 @@
 """Observer of a test command's packets, on the client host that only this command uses."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Callable, Sequence

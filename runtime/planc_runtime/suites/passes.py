@@ -1,7 +1,5 @@
 """The passes that a test command has got in a scenario, until they are verified."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Check that a test command that ran as load passes again after the faults."""
 
-from __future__ import annotations
-
 import math
 from contextlib import suppress
 from dataclasses import dataclass, field, replace

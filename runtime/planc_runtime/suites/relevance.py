@@ -1,7 +1,5 @@
 """Decision whether the failure of a test command says anything about its cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc_runtime.engine.state.fault_periods import overlaps_any, periods_of

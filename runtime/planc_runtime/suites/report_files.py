@@ -1,7 +1,5 @@
 """Observation of the XML files in a project, before and after an execution of a test command."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections import Counter, deque

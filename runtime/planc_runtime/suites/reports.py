@@ -14,8 +14,6 @@ the file, an old failure may have happened again, so the result is inconclusive 
 a new entry.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

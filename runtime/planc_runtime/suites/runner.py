@@ -4,8 +4,6 @@ As a check, a suite runs once and must pass. As load, it may fail under a fault,
 afterwards. A hunt requires only the tests that passed before the first fault.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

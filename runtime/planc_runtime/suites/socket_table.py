@@ -3,8 +3,6 @@
 A closed connection stays in the kernel's table for a minute, which does not say who opened it.
 """
 
-from __future__ import annotations
-
 import socket
 import sys
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """A broken stub of a cluster, which only a test command reaches."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import socket

@@ -1,7 +1,5 @@
 """One connection of a test command to a stub, which may relay some requests before it breaks."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Callable

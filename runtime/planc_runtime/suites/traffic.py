@@ -1,7 +1,5 @@
 """What one execution of a test command has sent to the nodes, and what they have answered."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 A file does not say who wrote it. It belongs to an execution only if no other one could write it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Callable

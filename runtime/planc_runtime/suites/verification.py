@@ -1,7 +1,5 @@
 """Withdrawal of the passes of test commands that could not have failed."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Scheduler of an aimed load, in which each operation has one client that a scenario can steer."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Driver of one workload run, which connects its generator, its scheduler and its clients."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import math

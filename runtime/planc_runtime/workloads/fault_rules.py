@@ -1,7 +1,5 @@
 """Workload rules that keep the damage of a fault visible until an operation has looked at it."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Hashable
 from itertools import cycle

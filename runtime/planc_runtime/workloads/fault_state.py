@@ -1,7 +1,5 @@
 """What a load knows about the faults of its scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

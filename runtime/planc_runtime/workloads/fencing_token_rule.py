@@ -5,8 +5,6 @@ therefore sends stale tokens, which is the only way to test whether the guarded 
 them.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Hashable
 from itertools import count

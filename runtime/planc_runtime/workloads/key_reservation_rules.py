@@ -9,8 +9,6 @@ Only the keys of generated operations change. Their number, order and timing dep
 alone.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Hashable
 from itertools import count

@@ -8,8 +8,6 @@ the same history, and `test_calls_per_request.py` bounds the function calls of o
 This fast path exists because Python's function calls dominate the cost of a load.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Iterator, Sequence
 from contextvars import Context
@@ -35,6 +33,7 @@ from planc_runtime.workloads.operation_generator import (
     invocation_of,
 )
 from planc_runtime.workloads.spec import LoadSpec, Ramp
+lazy from planc_runtime.workloads.request_journal import FlowJournal
 
 ATTENTION = 0.05
 """Seconds after which a client leaves the fast path once, to change its node."""
@@ -206,8 +205,6 @@ class Client:
                 if (sends := connection.sender(name, self)) is not None:
                     self._senders[name] = sends
         if isinstance(connection, RunsFlows):
-            from planc_runtime.workloads.request_journal import FlowJournal
-
             requests = {
                 each.name: invocation_of(each, run.spec)
                 for shape in run.spec.operations.values()

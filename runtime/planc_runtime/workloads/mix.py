@@ -1,7 +1,5 @@
 """The order of the kinds of a load's operations, whose numbers are as the `mix` declares."""
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Workload rule that keeps one queue non-empty, so that message loss in a restart is detectable."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf
 

@@ -4,8 +4,6 @@ Every generated value is unique within its scenario. A history with distinct val
 in near-linear time, and each read identifies its writer (Gibbons and Korach, 1997).
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 import random
@@ -43,6 +41,7 @@ from planc_runtime.workloads.value_pool import ValuePool
 from planc_vocabulary import load_rules
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, Meaning
 from planc_vocabulary.operation_verbs import READING_VERBS, STEPS, canonical_verb
+lazy from planc_runtime.workloads.fencing_token_rule import FencingTokens
 
 _MAX_CACHED_KEYS = 1 << 16
 """Maximum number of precomputed key names."""
@@ -171,8 +170,6 @@ class OperationGenerator:
     ) -> Iterator[Rule]:
         spec = self._spec
         if spec.grants is not None:
-            from planc_runtime.workloads.fencing_token_rule import FencingTokens
-
             yield FencingTokens(spec, spec.grants, self._substitute)
         if load_rules.BACKLOG in spec.rules and Backlog.applies_to(spec):
             # A restart may also follow the load.

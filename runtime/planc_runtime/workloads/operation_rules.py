@@ -1,7 +1,5 @@
 """Types for a workload's generated operations, and the interface of rules that rewrite them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any

@@ -4,8 +4,6 @@ Event loop timers fire up to a millisecond late, because that is the resolution 
 timeout. A timerfd is a descriptor that the loop watches, and is accurate to a few microseconds.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ctypes

@@ -1,7 +1,5 @@
 """Recorder of the requests that one workload client sends within its flows."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

@@ -8,8 +8,6 @@ timeout is dropped without being sent.
 In a closed loop, each client sends its next operation when the previous one completes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import math

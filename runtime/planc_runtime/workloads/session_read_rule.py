@@ -1,7 +1,5 @@
 """Workload rule that gives the checks of sessions pairs of operations to compare."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 
 from planc_runtime.workloads.operation_rules import GeneratedOperation, Rule, key_of, with_key

@@ -1,7 +1,5 @@
 """Counter whose numbers are unique across all processes of a scenario."""
 
-from __future__ import annotations
-
 
 class UniqueCounter:
     """An increasing counter. Forked counters use distinct residues, so they need no

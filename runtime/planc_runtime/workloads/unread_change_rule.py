@@ -1,7 +1,5 @@
 """Workload rule that reads the latest changes after a fault, before a write can repair them."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 
 from planc_runtime.interfaces.client import Reply

@@ -5,8 +5,6 @@ not know refers to a value that another operation supplied under the same parame
 `pay(payment, amount)` and `refund(payment)`, unless the plan gives the parameter a role.
 """
 
-from __future__ import annotations
-
 import random
 from collections import defaultdict
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The audit of a folder of reports, which applies the rules to each pass in it."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from dataclasses import dataclass, field

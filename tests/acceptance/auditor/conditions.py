@@ -1,7 +1,5 @@
 """Rules for conditions on the nodes: their status, their roles, their logs and their service."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

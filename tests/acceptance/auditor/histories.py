@@ -1,7 +1,5 @@
 """Rules for properties of the history. They rely on written values that are unique."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from dataclasses import dataclass
 from math import inf

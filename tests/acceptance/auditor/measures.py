@@ -3,8 +3,6 @@
 Each function returns the least and the greatest value that the record allows.
 """
 
-from __future__ import annotations
-
 import gzip
 import re
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """What a rule receives, and what it can answer."""
 
-from __future__ import annotations
-
 import operator
 import re
 from collections.abc import Collection
@@ -10,7 +8,7 @@ from itertools import dropwhile
 from math import inf
 from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from .record import Record
 
 COMPARISONS = {

@@ -1,7 +1,5 @@
 """A reader of the few parts of a plan's text that the rules need: blocks and constants."""
 
-from __future__ import annotations
-
 import re
 
 from .outcomes import CannotAudit

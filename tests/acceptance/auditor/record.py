@@ -1,7 +1,5 @@
 """Readers of the stored files of one run."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Rules for a scenario as a whole: each line has done its job, and no implied check is broken."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from math import inf

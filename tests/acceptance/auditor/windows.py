@@ -1,7 +1,5 @@
 """The operations that belong to a window, as docs/reference/expectations.md defines them."""
 
-from __future__ import annotations
-
 import re
 from math import inf
 

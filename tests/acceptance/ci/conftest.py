@@ -1,7 +1,5 @@
 """Fixtures: a project in its own git repository, and an environment with the planc under test."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Tests of action.yml: it is valid for GitHub, and each of its scripts works in a project."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Tests of the GitLab template: it is valid, and each job writes the reports that it declares."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

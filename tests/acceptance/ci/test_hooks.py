@@ -1,7 +1,5 @@
 """Tests of the hooks, run by pre-commit in a user's repository."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

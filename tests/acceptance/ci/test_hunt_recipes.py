@@ -1,7 +1,5 @@
 """Tests of the hunt in the action and in the GitLab template."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

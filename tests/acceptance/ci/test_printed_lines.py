@@ -1,7 +1,5 @@
 """No printed line is a command to a CI server. The oracle restates the parsers of the servers."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

@@ -6,8 +6,6 @@ works in a clone. Short stubs in tests/acceptance/ci/runners replace GitHub's ow
 after tests/acceptance/ci/runners/install.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Every exit status of `planc run` through every CI recipe, with a stub in place of planc."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Every path of a report can be uploaded, and the upload keeps what a merge and `gaps` need."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

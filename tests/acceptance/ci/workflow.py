@@ -1,7 +1,5 @@
 """The scripts of action.yml and of the GitLab template, run as their runners would run them."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Final reads change nothing that an adjacent check sees, and a stored run is judged alike."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A measure gets the same treatment however it is written: stress run, excuses and recheck."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

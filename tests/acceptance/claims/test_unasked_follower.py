@@ -1,7 +1,5 @@
 """A restarted node must work again, even if no client of the load has happened to ask it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

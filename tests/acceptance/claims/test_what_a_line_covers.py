@@ -1,7 +1,5 @@
 """The state, the nodes and the runs that a line is about. In a body, `;` ends a line."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Every code block of the manual runs, by itself or as a step of its page."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

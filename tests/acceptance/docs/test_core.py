@@ -3,8 +3,6 @@
 tests/commands/init/conftest.py checks the plans that `planc init` prints.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The README's figures are those of the evidence, which has one figure for each question."""
 
-from __future__ import annotations
-
 import re
 
 from support.documents.blocks import ROOT

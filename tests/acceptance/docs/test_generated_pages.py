@@ -1,7 +1,5 @@
 """The first example of a generated page runs, as those of the other pages do."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -4,8 +4,6 @@ An example that is only parsed or compiled does not count. The few other keyword
 and only the reference page of their topic shows them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import cache

@@ -1,7 +1,5 @@
 """The language on one page: its plans run, and its lists compile and are complete."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The table of contents has every page once, and addresses outside the site resolve."""
 
-from __future__ import annotations
-
 import re
 import runpy
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The manual's tables of operations and parameters are those of the vocabulary."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from planc_vocabulary.operation_verbs import VERBS

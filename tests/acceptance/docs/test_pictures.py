@@ -1,7 +1,5 @@
 """A script makes every picture of the manual. test_blocks.py checks that each is current."""
 
-from __future__ import annotations
-
 from support.documents.blocks import ROOT
 from support.documents.pictures import COMMAND, IMAGES, PICTURES, images_of
 

@@ -4,8 +4,6 @@ Each example becomes a scenario with five Raft nodes. Its expectations may fail,
 only shows the syntax, but every line must be reached and executed.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The site builds without warnings, has no broken links, and loads no external resources."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

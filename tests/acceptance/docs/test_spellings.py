@@ -1,7 +1,5 @@
 """The user's pages and the example plans use only the preferred spelling of each thing."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The user's pages teach by example, and need none of the pages for contributors."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -8,8 +8,6 @@ A cell needs no mark. Its code counts if it has several words, of which the firs
   and to `crash NODE` up to its placeholder.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Tests that the troubleshooting page and the messages in the source agree."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The manual's tables list every property, measure, function, command and setting."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -9,8 +9,6 @@ family through a protocol. Without a name, the families run by themselves, over 
 Exits with 1 if a verdict is wrong.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

@@ -4,8 +4,6 @@ Such a defect counts as broken whether or not the run has exposed it: a pass tha
 the defect is the wrong verdict that these families look for.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

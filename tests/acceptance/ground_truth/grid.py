@@ -1,7 +1,5 @@
 """Sampler of grid cells, which compares the verdict of each expectation with the ground truth."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

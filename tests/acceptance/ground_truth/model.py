@@ -1,7 +1,5 @@
 """The rows of the suite: families of services, their behaviours, and the cells that they span."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 The service behaves the same in each, so the same verdicts are right.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Scenarios of the `recovering` service, whose traits say whether it works again after a fault."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from pathlib import Path
 from random import Random

@@ -1,7 +1,5 @@
 """In-process runner that compiles a plan and runs it against the reference services."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import linecache

@@ -1,7 +1,5 @@
 """A server receives the declared load, the steps, and the requests that the report calls added."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -5,8 +5,6 @@ names: nodes, ports, roles, marks, operations, programs, modules and files.
 PLANC_PREDICTION_PLANS=2000 tries more plans.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import os

@@ -5,8 +5,6 @@ CI runs every row on `sim`, and a fixed sample on the real backends. For all row
     pytest tests/acceptance/ground_truth/test_clauses.py -m nightly
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

@@ -8,8 +8,6 @@ defects, and every ordered pair of variants is compared. PLANC_DIFF_ORACLE=all r
 of the service in every group.
 """
 
-from __future__ import annotations
-
 import os
 from dataclasses import dataclass
 from itertools import permutations

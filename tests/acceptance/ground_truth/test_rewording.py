@@ -1,7 +1,5 @@
 """No verdict, finding or exit status depends on the wording of a message."""
 
-from __future__ import annotations
-
 import json
 import runpy
 import shutil

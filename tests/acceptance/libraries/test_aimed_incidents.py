@@ -1,7 +1,5 @@
 """The incidents of `planc/incidents` that steer the load."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

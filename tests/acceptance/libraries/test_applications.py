@@ -1,7 +1,5 @@
 """An application reaches each bundled server by an alias, with the login that the plan sets."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -4,8 +4,6 @@ The images are built from this host's servers. Their entry points read the same 
 of the official images.
 """
 
-from __future__ import annotations
-
 import struct
 from pathlib import Path
 

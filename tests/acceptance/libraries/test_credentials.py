@@ -1,7 +1,5 @@
 """Credentials are read from a node's settings as the official images read them."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

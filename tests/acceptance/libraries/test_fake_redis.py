@@ -1,7 +1,5 @@
 """The stand-in for Redis responds like a real server, and restores its data like one."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

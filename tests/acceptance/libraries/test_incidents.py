@@ -1,7 +1,5 @@
 """The library `planc/incidents`, and the statements that let a plan use it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

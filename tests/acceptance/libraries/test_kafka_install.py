@@ -1,7 +1,5 @@
 """The installer of Kafka's jars, with scripts in place of Maven and Java."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

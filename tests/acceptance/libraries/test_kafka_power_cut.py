@@ -1,7 +1,5 @@
 """A Kafka broker that syncs each record starts after a power cut, and has all of them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A message that a real broker has dropped is reported as lost, wherever it was in the log."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from pathlib import Path

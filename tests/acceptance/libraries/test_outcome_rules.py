@@ -3,8 +3,6 @@
 Real servers rarely give these responses, so the tests inject them below the clients.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Awaitable
@@ -25,7 +23,7 @@ def outcome(operation: Awaitable[object]) -> str:
     async def run() -> str:
         try:
             await operation
-        except (Refused, ConnectionRefusedError):
+        except Refused, ConnectionRefusedError:
             return "fail"
         except Exception:
             return "unknown"

@@ -1,7 +1,5 @@
 """Tests that a client of the primary does not read from a replica of a real Redis."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

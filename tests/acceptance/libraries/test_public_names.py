@@ -4,8 +4,6 @@
 the new ones.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

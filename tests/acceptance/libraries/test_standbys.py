@@ -1,7 +1,5 @@
 """The bundled clients read a standby of a real server only if the plan names it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,8 +1,6 @@
 """`planc init --system NAME` followed by `planc run` passes on the real server, and fails with the
 unsafe value of the starter's setting."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """The bundled servers treat text as their official images do, and the clients keep values apart."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

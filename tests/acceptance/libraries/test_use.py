@@ -1,7 +1,5 @@
 """Resolution of `use "planc/NAME"`, and what the tools see of a bundled library."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -7,8 +7,6 @@ It prints the number of each plan that disagrees, and then exits with 1. `--repl
 plan, and prints it.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """Comparison of what the reference expects of a plan with what planc did."""
 
-from __future__ import annotations
-
 import functools
 from dataclasses import dataclass
 

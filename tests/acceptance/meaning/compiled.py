@@ -1,7 +1,5 @@
 """Runner that compiles plans and runs their modules in this process."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import runpy

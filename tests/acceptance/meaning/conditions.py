@@ -1,7 +1,5 @@
 """Generators of conditions on nodes and on values of every type."""
 
-from __future__ import annotations
-
 from random import Random
 
 VALUES = {

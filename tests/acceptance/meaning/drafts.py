@@ -8,8 +8,6 @@ A draft has no races, because concurrent statements get different nodes and vari
 `at` gets a slot of time in which its statements surely finish.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 from random import Random

@@ -5,8 +5,6 @@ each check then expects exactly the values that it saw. A plan fails if one of i
 afterwards, or if the system gets a defect that a check notices.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 import re

@@ -1,7 +1,5 @@
 """Generators of plans for the laws. A law needs no reference, so these may have races."""
 
-from __future__ import annotations
-
 from random import Random
 
 from .compiled import SHOP_HEADER

@@ -4,8 +4,6 @@ A load sends a request at each even tick, and all else on its timeline begins an
 one. The reference therefore knows the outcome of each request, and a few requests are enough.
 """
 
-from __future__ import annotations
-
 from random import Random
 
 from .compiled import SHOP_HEADER

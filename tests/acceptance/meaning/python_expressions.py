@@ -4,8 +4,6 @@ It avoids the differences that docs/reference/expressions.md lists. So `and` and
 conditions, `str` gets only whole numbers, and a divisor gives an exact result.
 """
 
-from __future__ import annotations
-
 import re
 from random import Random
 

@@ -1,7 +1,5 @@
 """The page's safe edits. Each function yields all plans that result from one such edit."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Shrinker that removes statements from a plan while its disagreement stays of the same kind."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from .comparison import disagreement, expected_of

@@ -1,7 +1,5 @@
 """Configurations of a plan, and the workloads, clients and mocks that a scenario adjusts."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 from xml.etree import ElementTree

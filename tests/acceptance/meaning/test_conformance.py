@@ -4,8 +4,6 @@ A case is a scenario's body, or whole declarations. A comment marks each line th
 `inconclusive`, is `refused` or needs a `warning`.
 """
 
-from __future__ import annotations
-
 import re
 import tomllib
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Generated plans get the same results from planc and from the reference interpreter."""
 
-from __future__ import annotations
-
 import ast
 import sys
 from collections import Counter

@@ -1,7 +1,5 @@
 """Laws that compare planc with itself, so that they hold even where the reference is wrong."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from random import Random
 

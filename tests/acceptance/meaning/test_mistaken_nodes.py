@@ -1,7 +1,5 @@
 """A value that names no node is a mistake of the plan, and never a failure of the service."""
 
-from __future__ import annotations
-
 import pytest
 
 from .compiled import HEADER, Project

@@ -1,7 +1,5 @@
 """Each titled part has its verdict in JUnit, the report and the terminal."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from xml.etree import ElementTree
 

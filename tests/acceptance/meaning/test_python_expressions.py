@@ -1,7 +1,5 @@
 """An expression has the value that CPython gives it, or it has none."""
 
-from __future__ import annotations
-
 import json
 import warnings
 from random import Random
@@ -20,7 +18,7 @@ def python_value(text: str) -> object:
     try:
         with warnings.catch_warnings(action="ignore"):
             return eval(text, {**VALUES, "true": True, "false": False})
-    except (ArithmeticError, AttributeError, LookupError, TypeError, ValueError):
+    except ArithmeticError, AttributeError, LookupError, TypeError, ValueError:
         return RAISES
 
 

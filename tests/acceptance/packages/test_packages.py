@@ -3,8 +3,6 @@
 `.ci/nightly packages` installs the packages. The tests are skipped without them.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

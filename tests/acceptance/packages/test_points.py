@@ -3,8 +3,6 @@
 `.ci/systems` installs beanstalkd, and `.ci/nightly packages` installs TinyDB.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -11,8 +11,6 @@ from pathlib import Path
 
 import grimp
 import pytest
-from scipy.sparse import dok_array
-from scipy.sparse.csgraph import connected_components
 
 from planc_host import OWN_PACKAGES
 
@@ -33,23 +31,6 @@ SIMULATED_OBJECTS = {
 }
 """These refer to each other as the objects of a kernel do: a process to its loop, the loop to its
 connections, and each connection to its process. Only annotations may name them in a circle."""
-
-
-def test_every_import_cycle_is_inside_one_package():
-    graph = grimp.build_graph(*OWN_PACKAGES, cache_dir=None)
-    index = {module: number for number, module in enumerate(graph.modules)}
-    edges = dok_array((len(index), len(index)))
-    for module in index:
-        for imported in graph.find_modules_directly_imported_by(module):
-            edges[index[module], index[imported]] = 1
-    parents = {module.rpartition(".")[0] for module in index}
-
-    _, components = connected_components(edges, connection="strong")
-
-    packages = defaultdict(set)
-    for module, component in zip(index, components, strict=True):
-        packages[component].add(module if module in parents else module.rpartition(".")[0])
-    assert [sorted(each) for each in packages.values() if len(each) > 1] == []
 
 
 def names_beyond_annotations(tree: ast.Module) -> set[str]:

@@ -1,7 +1,5 @@
 """The wheel has the right contents, and works without the checkout."""
 
-from __future__ import annotations
-
 import configparser
 import os
 import pwd

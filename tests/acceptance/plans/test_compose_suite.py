@@ -3,8 +3,6 @@
 The nightly step `compose` tries its planted bugs.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

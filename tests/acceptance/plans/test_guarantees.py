@@ -3,8 +3,6 @@
 This test samples the bugs. `planc mutate plans/guarantees` tries all of them.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

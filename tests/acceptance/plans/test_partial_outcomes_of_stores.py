@@ -3,8 +3,6 @@
 A failure here is a fault of the disk model, until the source of the store shows otherwise.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

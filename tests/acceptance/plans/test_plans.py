@@ -1,7 +1,5 @@
 """Together, the plans cover every row of the catalogue and every bug of the store."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys
@@ -43,14 +41,16 @@ def listed(*options: str) -> str:
 
 def test_the_library_and_the_store_list_the_same_bugs() -> None:
     sys.path.insert(0, str(PLANS / "consensus" / "systems"))
-    from raft_kv.planted import BUGS
+    # The store is importable only once its folder is on the path.
+    from raft_kv.planted import BUGS  # noqa: PLC0415
 
     library = (PLANS / "consensus" / "systems" / "raft.plan").read_text()
     assert dict(re.findall(r'^\s*plant\s+(\w+)\s+"(.*)"$', library, re.MULTILINE)) == BUGS
 
 
 def test_every_bug_of_the_store_is_in_its_code() -> None:
-    from raft_kv.planted import BUGS
+    # The store is importable only once its folder is on the path.
+    from raft_kv.planted import BUGS  # noqa: PLC0415
 
     code = "".join(
         path.read_text()

@@ -1,7 +1,5 @@
 """The suite for sessions, flows and streams catches its planted bugs on `sim`."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

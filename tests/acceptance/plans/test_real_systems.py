@@ -3,8 +3,6 @@
 `planc mutate plans/SUITE --on local` runs a whole suite with all its planted bugs.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

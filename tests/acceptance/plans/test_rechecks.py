@@ -1,7 +1,5 @@
 """`planc recheck` gives each result of every plan in `plans/` that the simulator can run."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

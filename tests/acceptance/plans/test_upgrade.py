@@ -1,7 +1,5 @@
 """The upgrade example passes, and catches an incompatibility between its two versions."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

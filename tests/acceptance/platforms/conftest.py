@@ -1,7 +1,5 @@
 """Projects whose commands run in a process that believes it is on macOS or Windows."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The backends `sim` and `external` on macOS."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The commands and the pytest plug-in on macOS and Windows."""
 
-from __future__ import annotations
-
 import ast
 import json
 import re

@@ -3,8 +3,6 @@
 It asks the package index, so `.ci/nightly wheels` runs it, and no test does.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -17,7 +17,8 @@ SESSIONS, POOL, REFUNDED = {}, [], set()
 def connect():
     if not URL:
         return sqlite3.connect("ledger.db", timeout=20, isolation_level=None)
-    import psycopg
+    # The service loads only the driver of its own database.
+    import psycopg  # noqa: PLC0415
 
     return psycopg.connect(URL, autocommit=True)
 

@@ -20,10 +20,12 @@ def connect():
         return sqlite3.connect(os.environ["FILE"], timeout=20, isolation_level=None)
     login = {"host": "db.test", "user": "theatre", "password": "planc", "autocommit": True}
     if PRODUCT == "postgres":
-        import psycopg
+        # The service loads only the driver of its own database.
+        import psycopg  # noqa: PLC0415
 
         return psycopg.connect(dbname="theatre", **login)
-    import pymysql
+    # The service loads only the driver of its own database.
+    import pymysql  # noqa: PLC0415
 
     return pymysql.connect(database="theatre", **login)
 

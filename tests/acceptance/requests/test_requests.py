@@ -1,7 +1,5 @@
 """One form of request in clients, probes and steps, and the answers that a mock records."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

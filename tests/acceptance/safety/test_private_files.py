@@ -1,7 +1,5 @@
 """No node changes the user's files, on any kind of host. All files and sockets are the test's."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

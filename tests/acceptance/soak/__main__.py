@@ -6,8 +6,6 @@ Half of the cycles run in this process, which must not grow. The others run in a
 kill it, its reaper, its supervisor, a node supervisor or several of them at a random moment.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

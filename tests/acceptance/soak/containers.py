@@ -7,8 +7,6 @@ empty results and invented values. It compares the near-linear algorithms, their
 fast paths with the oracle, and prints the first history on which they differ.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

@@ -1,7 +1,5 @@
 """Counts of the host resources that a run could leak."""
 
-from __future__ import annotations
-
 import os
 import tempfile
 import threading

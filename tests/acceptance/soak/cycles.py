@@ -1,7 +1,5 @@
 """One cycle of the soak test: a three-node cluster with faults, stopped in one of many ways."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import gc

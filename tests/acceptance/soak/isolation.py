@@ -7,8 +7,6 @@ transactions, sessions and real time. It prints the first wrong verdict, and cou
 ones.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

@@ -7,8 +7,6 @@ a random moment it kills the command, the runner pod, or both. An independent ch
 until it finds no fault. The status is 1 if that takes more than 30 seconds in any run.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import os

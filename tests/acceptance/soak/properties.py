@@ -6,8 +6,6 @@ Each round is one pytest run with one Hypothesis seed. If a round fails, it prin
 reproduces it and exits with 1.
 """
 
-from __future__ import annotations
-
 import argparse
 import subprocess
 import sys

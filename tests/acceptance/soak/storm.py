@@ -7,8 +7,6 @@ processes at once. A process that was forked meanwhile must exit by itself. It u
 mode that is available to this user.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import random

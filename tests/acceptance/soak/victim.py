@@ -1,7 +1,5 @@
 """A test process to kill. With the arguments FOLDER and SEED, it prints its process ids."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,7 +1,5 @@
 """Command that learns a plan for each application of the corpus, runs it and prints a table."""
 
-from __future__ import annotations
-
 import argparse
 import shlex
 import sys

@@ -1,7 +1,5 @@
 """Base images of this host's programs. Each function imports one, and returns its name."""
 
-from __future__ import annotations
-
 import runpy
 import sys
 import sysconfig

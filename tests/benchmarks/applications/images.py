@@ -4,8 +4,6 @@ Each is a base of this host's programs with one folder on top: the installed pac
 application, or an entry point that reads the variables of a database's official image.
 """
 
-from __future__ import annotations
-
 import fcntl
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """The applications of the corpus, as their folders describe them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Literal

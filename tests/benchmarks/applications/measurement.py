@@ -1,7 +1,5 @@
 """The steps of a team in a prepared project: `planc init` with the recording, and `planc run`."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

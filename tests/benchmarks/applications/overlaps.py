@@ -1,7 +1,5 @@
 """The scenario with overlapping requests, which must find exactly the confirmed races."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import shutil

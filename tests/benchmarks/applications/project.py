@@ -1,7 +1,5 @@
 """A copy of a stack in which planc can be used as a team would use it."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """What the reproducers share: two plain requests in series, and then at the same time."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor

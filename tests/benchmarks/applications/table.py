@@ -1,7 +1,5 @@
 """The rows of the results: one for a variant, and one for each fix of a real race."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path

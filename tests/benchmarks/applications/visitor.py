@@ -1,7 +1,5 @@
 """What the recordings share: an HTTP client that fills in forms as a browser does."""
 
-from __future__ import annotations
-
 import os
 
 import httpx

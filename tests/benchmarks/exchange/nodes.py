@@ -1,7 +1,5 @@
 """The exchange on planc's simulator, with six hosts and a simulated network."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from typing import Any

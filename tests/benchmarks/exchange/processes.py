@@ -1,7 +1,5 @@
 """The exchange as SimPy processes, with stores as inboxes and timeouts as latency."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Generator
 from typing import Any
@@ -10,7 +8,7 @@ import simpy
 
 from exchange import FOLLOWERS, HEARTBEAT, LATENCY, OPERATION, QUORUM
 
-Steps = Generator[Any, Any, None]
+Steps = Generator[Any, Any]
 
 
 class Net:

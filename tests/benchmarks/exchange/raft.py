@@ -1,7 +1,5 @@
 """The project's own Raft store, five nodes of it, under 100 writes a second over HTTP."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from pathlib import Path

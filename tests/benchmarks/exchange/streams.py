@@ -1,7 +1,5 @@
 """The exchange over asyncio's streams: one connection to each follower, one from the client."""
 
-from __future__ import annotations
-
 import asyncio
 from asyncio import StreamReader, StreamWriter
 from typing import Any

@@ -1,7 +1,5 @@
 """The exchange as asyncio tasks, with queues as inboxes and `call_later` as latency."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from typing import Any

@@ -7,8 +7,6 @@ if a row takes more. The net ratio leaves out what the same command takes on the
 so that the start of planc hides no quadratic term. It varies much more on a busy host.
 """
 
-from __future__ import annotations
-
 import argparse
 import fnmatch
 import sys

@@ -1,7 +1,5 @@
 """Measurement of one command of planc in a generated project."""
 
-from __future__ import annotations
-
 import os
 import resource
 import shutil

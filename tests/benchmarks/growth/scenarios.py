@@ -1,7 +1,5 @@
 """The rows that run a scenario on the simulator, one for each kind of check."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from random import Random
 from string import Template

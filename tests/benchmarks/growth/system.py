@@ -1,7 +1,5 @@
 """The declarations that the generated plans share."""
 
-from __future__ import annotations
-
 from random import Random
 
 

@@ -3,8 +3,6 @@
 For `planc diff`, the folder `before` has the same project with one other limit.
 """
 
-from __future__ import annotations
-
 import string
 from collections.abc import Mapping
 from random import Random

@@ -1,7 +1,5 @@
 """Helpers that run a function in a child process or a network namespace, and return its result."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

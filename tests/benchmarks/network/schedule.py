@@ -1,7 +1,5 @@
 """Measurement of how late the faults of a plan begin."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

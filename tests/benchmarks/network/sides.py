@@ -3,8 +3,6 @@
 Each has its own namespaces and process, and disappears with that process.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ctypes

@@ -1,7 +1,5 @@
 """Measurement of the time to create and remove hosts, and to inject and heal a partition."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

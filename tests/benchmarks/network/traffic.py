@@ -1,7 +1,5 @@
 """Measurement of throughput, latency and loss between two hosts."""
 
-from __future__ import annotations
-
 import socket
 import struct
 import time

@@ -1,7 +1,5 @@
 """Command that installs the pairs of real bugs, runs them and prints a table."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import statistics

@@ -1,7 +1,5 @@
 """Installation of a pair's application with one version of its packages."""
 
-from __future__ import annotations
-
 import hashlib
 import shutil
 import subprocess

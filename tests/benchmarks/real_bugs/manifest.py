@@ -1,7 +1,5 @@
 """Manifest of a pair: a public bug, and the versions of its package before and after the fix."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Literal, Self, get_args

@@ -1,7 +1,5 @@
 """Measurements of one version of a pair, each of which gives a row of the benchmark's table."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Support for the scripts that show a bug without planc, on the loopback interface."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess
@@ -10,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from http.client import HTTPConnection
+lazy import resource
 
 BUG_SHOWN = 10
 """A script's exit status if it saw the bug. An exception in the script gives 1."""
@@ -35,8 +34,6 @@ class Application:
     @contextmanager
     def file_size_limit(self, size: int) -> Iterator[None]:
         """Make a write stop short at this offset and then fail, as it does on a full disk."""
-        import resource
-
         limit = (size, resource.RLIM_INFINITY)
         before = resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE, limit)
         yield

@@ -1,7 +1,5 @@
 """Copy of a pair's project, in which planc runs against one installed version."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -3,8 +3,6 @@
 It imports nothing from planc, so that it can measure any release.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import shutil

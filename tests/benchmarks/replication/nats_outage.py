@@ -3,8 +3,6 @@
 It needs root, `ip` and `nft`, and runs in namespaces of its own that have no route out.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

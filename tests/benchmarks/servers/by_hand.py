@@ -3,8 +3,6 @@
 They use the same programs, flags and readiness conditions as the plans.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import shutil

@@ -1,7 +1,5 @@
 """The same clusters as a plan has them: declared by the libraries of plans/, started by a run."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

@@ -12,8 +12,9 @@ def is_lost(node, text):
 
 
 async def socket_io(node):
-    import socketio
-    from aiohttp import web
+    # Each server loads only its own framework.
+    import socketio  # noqa: PLC0415
+    from aiohttp import web  # noqa: PLC0415
 
     server = socketio.AsyncServer(async_mode="aiohttp", ping_interval=0.5, ping_timeout=0.5)
     application = web.Application()
@@ -36,10 +37,11 @@ async def socket_io(node):
 
 
 async def graphql(node):
-    import uvicorn
-    from ariadne import MutationType, SubscriptionType, make_executable_schema
-    from ariadne.asgi import GraphQL
-    from ariadne.asgi.handlers import GraphQLTransportWSHandler
+    # Each server loads only its own framework.
+    import uvicorn  # noqa: PLC0415
+    from ariadne import MutationType, SubscriptionType, make_executable_schema  # noqa: PLC0415
+    from ariadne.asgi import GraphQL  # noqa: PLC0415
+    from ariadne.asgi.handlers import GraphQLTransportWSHandler  # noqa: PLC0415
 
     rooms, mutation, subscription = defaultdict(list), MutationType(), SubscriptionType()
 

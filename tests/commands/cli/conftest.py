@@ -1,7 +1,5 @@
 """Fixtures: a small project, and planc called as from the command line."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path

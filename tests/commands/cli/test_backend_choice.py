@@ -1,7 +1,5 @@
 """Without a chosen backend, each scenario runs on the first one that can run it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

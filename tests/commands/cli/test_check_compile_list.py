@@ -1,7 +1,5 @@
 """Tests of `planc check`, `compile` and `list`: their output, files and exit statuses."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Tests of concurrent runs in one project: each has its own reports, and the later one's stay."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

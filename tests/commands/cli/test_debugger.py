@@ -1,7 +1,5 @@
 """Tests of the debugger under `planc run`: `breakpoint()` in a simulated node, and `--pdb`."""
 
-from __future__ import annotations
-
 import os
 import pty
 import re

@@ -1,7 +1,5 @@
 """Tests of `planc run --check-determinism`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """WebSocket dialogues in whole plans, against real Socket.IO and graphql-ws servers."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`planc eject`: a scenario becomes a test that needs no plan and no compiler."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """The last line of a `planc run` that does not exit with 0 says why, and so does its JUnit."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

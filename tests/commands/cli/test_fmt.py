@@ -1,7 +1,5 @@
 """Tests of `planc fmt` on files, folders and standard input."""
 
-from __future__ import annotations
-
 import json
 import os
 import stat

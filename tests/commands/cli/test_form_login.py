@@ -1,7 +1,5 @@
 """A `call` step that is answered with 302, as a form is by Django, Rails and Spring."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A seed of an earlier simulator is a hint: if it passes, the scenario gets further seeds."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from pathlib import Path

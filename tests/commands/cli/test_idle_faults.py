@@ -1,7 +1,5 @@
 """`allow idle-faults` lets a scenario pass although a fault met no traffic, and says so."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

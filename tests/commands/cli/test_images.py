@@ -1,7 +1,5 @@
 """Services with `image` and `build`, from the plan to the terminal."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import uuid

@@ -1,7 +1,5 @@
 """`planc init` writes a project that works and never touches what is there."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

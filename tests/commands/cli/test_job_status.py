@@ -1,7 +1,5 @@
 """The exit status and the reports of jobs whose runs are cut off and repeated."""
 
-from __future__ import annotations
-
 import json
 import os
 import pty

@@ -1,7 +1,5 @@
 """A scenario with `xfail` stays visible, accepts only a failure, and fails a run once it passes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests of the entry point: exit statuses, suggestions, help, and the absence of tracebacks."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

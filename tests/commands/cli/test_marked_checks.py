@@ -1,7 +1,5 @@
 """`xfail` on one check excuses only that check, and on a scenario only a run that reached them."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

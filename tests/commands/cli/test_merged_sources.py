@@ -1,7 +1,5 @@
 """A merge refuses jobs that tested other sources, and accepts what builds and downloads leave."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

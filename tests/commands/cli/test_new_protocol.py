@@ -3,8 +3,6 @@
 The test adds a toy protocol to a copy of the source, and uses it from the command line.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Test that the terminal, JSON, Markdown, JUnit and HTML outputs of one real run agree."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

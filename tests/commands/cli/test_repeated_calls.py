@@ -1,7 +1,5 @@
 """Verdicts of calls in `stays`, `always` and `never`, and of a variable that a measure hides."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Callable

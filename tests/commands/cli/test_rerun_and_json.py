@@ -1,7 +1,5 @@
 """`planc run --lf`, `planc run --format json` and the two names of the format option."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

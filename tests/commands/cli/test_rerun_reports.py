@@ -1,7 +1,5 @@
 """The JUnit files after `--lf`, under `planc run` and under bare pytest."""
 
-from __future__ import annotations
-
 import json
 import os
 import xml.etree.ElementTree as ET

@@ -1,7 +1,5 @@
 """Rows from a file and the marks of a row, as the commands see them."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from pathlib import Path

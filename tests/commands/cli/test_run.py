@@ -1,7 +1,5 @@
 """End-to-end tests of `planc run` and `planc mutate`: verdicts, files, statuses and interrupts."""
 
-from __future__ import annotations
-
 import json
 import os
 import select

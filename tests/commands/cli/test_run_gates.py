@@ -1,7 +1,5 @@
 """End-to-end tests of profiles and gates: planc.yaml, the output, the files and the exit status."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from pathlib import Path

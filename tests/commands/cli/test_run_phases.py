@@ -1,7 +1,5 @@
 """Tests of `--phases`: groups of scenarios run in order, and a failure ends the run."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests of the selection of scenarios by severity and by `--changed-since`."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Callable

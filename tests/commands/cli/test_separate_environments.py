@@ -1,7 +1,5 @@
 """Advice for a planc that is installed apart from the project, and for a host without Docker."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests of `--shard` and `--merge`. The oracle is one run of the whole project."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from contextlib import chdir

@@ -1,7 +1,5 @@
 """`planc show` and `planc explain PLAN` as a user calls them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Skips that a plan declares, scenarios that cannot run, and the gate on the latter."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

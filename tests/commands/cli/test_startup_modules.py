@@ -1,7 +1,5 @@
 """Bounds on the imports and the calls of the demo, so that it cannot get slower unnoticed."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """A flood to subscribers ends at the budget of the run, with the line that sends it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

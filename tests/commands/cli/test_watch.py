@@ -1,7 +1,5 @@
 """Tests of `planc run --watch`, which reruns the edited scenarios until Ctrl-C."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

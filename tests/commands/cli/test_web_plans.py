@@ -1,7 +1,5 @@
 """Runs of plans with flows: their verdicts, their history and their requests."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

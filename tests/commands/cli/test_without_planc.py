@@ -1,7 +1,5 @@
 """A project's own pytest beside committed modules, in an environment that lacks planc."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

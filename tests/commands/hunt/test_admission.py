@@ -1,7 +1,5 @@
 """Tests of the admission of a hunt's runs, against a host whose load and clock are scripted."""
 
-from __future__ import annotations
-
 import os
 import threading
 from contextlib import ExitStack

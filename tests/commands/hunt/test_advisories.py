@@ -1,7 +1,5 @@
 """Which failures of a hunt are advisories, how a plan accepts them, and what the status is."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from pathlib import Path

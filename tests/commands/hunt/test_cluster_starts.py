@@ -1,7 +1,5 @@
 """Clusters that run at once: their temporary folders, and starts that fail."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests of `--dask`: the project is copied to workers with the same planc and Python."""
 
-from __future__ import annotations
-
 import json
 import sys
 from concurrent.futures import Future

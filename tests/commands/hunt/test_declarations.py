@@ -1,7 +1,5 @@
 """Tests of `invariant` and `tolerates`, with which a plan tells a hunt what must hold, and when."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

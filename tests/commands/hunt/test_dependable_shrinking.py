@@ -1,7 +1,5 @@
 """Shrinking keeps a failure as dependable as it was, on systems whose true rates are known."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from random import Random
 

@@ -1,7 +1,5 @@
 """A finding that records how often it failed runs often enough for its passes to show a fix."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

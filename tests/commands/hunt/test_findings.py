@@ -1,7 +1,5 @@
 """What becomes of the failures of a hunt: one finding for each symptom, saved at once."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Tests of `planc hunt`: from generated schedules to saved findings."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """The opening of a hunt on a stack, with an executor whose results follow simple rules."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from pathlib import Path

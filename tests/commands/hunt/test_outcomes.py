@@ -1,7 +1,5 @@
 """Tests that a hunt accounts for every run, with an executor whose results follow simple rules."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import replace

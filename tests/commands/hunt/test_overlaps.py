@@ -1,7 +1,5 @@
 """A hunt runs the trials that `explore together` has left out, and prints the replay."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 from pathlib import Path

@@ -1,13 +1,12 @@
 """The order of a hunt's incidents for each topology, and the time that it keeps for a finding."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from tests.commands.hunt.test_opening import PLAN, folder, hunt, place  # noqa: F401
 from tests.commands.hunt.test_outcomes import PASSED, failed, kinds
+lazy from tests.commands.hunt.test_outcomes import Executor
 
 from planc.hunt.exit_rule import exit_status
 from planc.hunt.incidents.opening_rounds import EpisodeOutcome, Round
@@ -74,8 +73,6 @@ def test_a_lone_server_meets_a_silent_dependency_before_any_variation():
     ("outcome", "tried"), [(EpisodeOutcome.NO_EFFECT, False), (EpisodeOutcome.PASSED, True)]
 )
 def test_replicas_get_further_partitions_only_if_they_talk(outcome, tried, monkeypatch):
-    from tests.commands.hunt.test_outcomes import Executor
-
     def run(self, trial, *rest, usual=Executor.run):
         result = usual(self, trial, *rest)
         if place(rounds(trial)[0]) != "web has each node cut off":

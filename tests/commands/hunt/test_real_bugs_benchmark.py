@@ -1,7 +1,5 @@
 """The benchmark of real bugs: its manifests, its plans and its scoring. Nothing is installed."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Hunts on small services with known faults, from the command line to the saved plan."""
 
-from __future__ import annotations
-
 import re
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """The plans of the benchmark of replication bugs. No real server is started."""
 
-from __future__ import annotations
-
 import sys
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Rounds in one cluster: late failures, hangs, and waits for a node that has exited."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from pathlib import Path

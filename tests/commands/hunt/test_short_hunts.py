@@ -1,7 +1,5 @@
 """What a short hunt tries first, and how it divides its time among the stages."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from dataclasses import replace

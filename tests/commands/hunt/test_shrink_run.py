@@ -1,7 +1,5 @@
 """`planc run --shrink` from a failing scenario to a plan that fails with the bug only."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Hunts on services that depend on each other."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from itertools import combinations

@@ -1,7 +1,5 @@
 """How a hunt shares its workers among stages, and its opening among clusters and hunts."""
 
-from __future__ import annotations
-
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor

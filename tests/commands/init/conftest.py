@@ -1,7 +1,5 @@
 """Keeps every plan that these tests let `planc init` print close to the core of the language."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The steps of `planc init` without a recording, for one server and without containers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from contextlib import closing
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Requests with a marked value at each position, under names that suggest no secret."""
 
-from __future__ import annotations
-
 import json
 import random
 import string

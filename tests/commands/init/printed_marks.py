@@ -1,13 +1,14 @@
 """Plan text for marks, to see that their queries compile and what they return."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
+
+lazy import pytest
 
 from planc.init.learning.stores.footprints import Mark
 from planc.init.recording.survey.request_templates import NUMBER
 from planc.syntax.printer import literal
+lazy from support import launch
 
 
 def label(mark: Mark) -> str:
@@ -40,16 +41,11 @@ def occurs(result: list[object], row: str, times: int) -> bool:
 
 
 def run(folder: Path, declarations: str, steps: list[str], backend: str) -> None:
-    # The plan imports this module too, where the helpers of the tests are not on the path.
-    from support import launch
-
     scenario = "\n".join(('scenario "it holds" {', "timeout 5min", *steps, "}"))
     (folder / "stores.plan").write_text(f'plan "Stores"\n{declarations}\n{scenario}\n')
     (folder / "planc.yaml").write_text(f"backend: {backend}\n")
     env = {**os.environ, "PYTHONPATH": str(Path(__file__).parent)}
     done = launch.planc("run", "stores.plan", cwd=folder, env=env, timeout=600)
     if " could not run)" in done.stdout:
-        import pytest
-
         pytest.skip(done.stdout)
     assert done.returncode == 0, done.stdout + done.stderr

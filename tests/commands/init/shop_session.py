@@ -45,7 +45,8 @@ def use_shop(page: Any, url: str) -> None:
 
 
 def browse(url: str, **options: Any) -> None:
-    from playwright.sync_api import sync_playwright
+    # Only a recording needs Playwright.
+    from playwright.sync_api import sync_playwright  # noqa: PLC0415
 
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))

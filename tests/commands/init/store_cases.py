@@ -3,8 +3,6 @@
 In a statement, `#N` is the write's own number, `#S` that of its subject, and `#R` is random.
 """
 
-from __future__ import annotations
-
 import json
 import pickle
 import random
@@ -15,6 +13,12 @@ from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+
+lazy import psycopg
+lazy import pymysql
+lazy import redis
+lazy from bson import ObjectId
+lazy from pymongo import MongoClient
 
 from planc.init.learning.stores.footprints import Replays
 from planc.init.learning.stores.system_stores import SystemStores
@@ -394,8 +398,6 @@ def _phases(
 def _application(kind: str, node: Any) -> Callable[[str], None]:
     """Create the application's database, which is not the default one."""
     if kind == "redis":
-        import redis
-
         server = redis.Redis(node.host, single_connection_client=True)
         server.config_set("requirepass", PASSWORD)
         server.mset({f"old:{each}": "x" for each in range(500)})
@@ -413,8 +415,6 @@ def _application(kind: str, node: Any) -> Callable[[str], None]:
 
 def _sql_connection(kind: str, node: Any) -> Any:
     if kind == "postgres":
-        import psycopg
-
         with psycopg.connect(host=node.host, user="postgres", autocommit=True) as connection:
             connection.execute(f"create user app password '{PASSWORD}'")
             connection.execute("create database shop owner app")
@@ -424,8 +424,6 @@ def _sql_connection(kind: str, node: Any) -> Any:
             connection.execute("select pg_reload_conf()")
         return found
     if kind == "mariadb":
-        import pymysql
-
         found = pymysql.connect(
             host=node.host, user="root", autocommit=True, sql_mode="ansi_quotes"
         )
@@ -443,9 +441,6 @@ _OPEN: list[sqlite3.Connection] = []
 
 
 def _mongodb_application(node: Any) -> Callable[[str], None]:
-    from bson import ObjectId
-    from pymongo import MongoClient
-
     def with_ids(fields: dict[str, Any]) -> dict[str, Any]:
         return fields | ({"_id": ObjectId(fields["_id"][1:])} if "_id" in fields else {})
 

@@ -1,7 +1,5 @@
 """The plan of a recording has one line for each action, and finds each value by its place."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -1,7 +1,5 @@
 """`planc init --nodes` writes a plan that compiles only after its marked lines are filled in."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Each recorded write is checked, or is named with its true reason."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

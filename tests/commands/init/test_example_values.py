@@ -1,7 +1,5 @@
 """Example values satisfy their schemas, as judged by the independent library `jsonschema`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import jsonschema

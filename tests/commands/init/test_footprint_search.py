@@ -1,7 +1,5 @@
 """Beside another database, a Redis key counts only as the result of a job."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """Footprints in real databases: what is found, and what its queries return in another run."""
 
-from __future__ import annotations
-
 import pickle
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """HAR files become recordings. Those in `recordings` were saved by the tools that they name."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import json

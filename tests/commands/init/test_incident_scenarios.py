@@ -1,7 +1,5 @@
 """The scenarios that `planc init` prints for a stack, and what a hunt makes of them."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from pathlib import Path

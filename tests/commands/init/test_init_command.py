@@ -1,7 +1,5 @@
 """From a start command to a verdict, for a service that knows nothing about planc."""
 
-from __future__ import annotations
-
 import sqlite3
 import subprocess
 from contextlib import closing

@@ -1,7 +1,5 @@
 """`planc init` learns from a HAR file and then from a person, against containers."""
 
-from __future__ import annotations
-
 import json
 import os
 import pty

@@ -1,7 +1,5 @@
 """`planc init` for a start command: what it proposes, refuses and prints, without starting it."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import socket
@@ -12,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from planc.cli.engine_options import Place
 from planc.cli.init import command_route, compose_route
 from planc.cli.main import main
+from planc.cli.place import Place
 from planc.init.learning.stack_facts import StackFacts
 from planc.init.printing.plan_summary import plan_notes
 from planc.init.printing.stack_plan import StackPlan

@@ -1,7 +1,5 @@
 """`planc init` next to a Compose file writes a plan for that stack."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil
@@ -9,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from planc.cli.engine_options import Place
 from planc.cli.init import compose_route
 from planc.cli.main import main
 from planc.cli.output.progress import NoticeDisplay
+from planc.cli.place import Place
 from planc.init import project_files
 from planc.init.learning.stack_facts import StackFacts
 from planc.init.learning.stack_observer import StackObserver

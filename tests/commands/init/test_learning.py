@@ -1,7 +1,5 @@
 """A recording becomes a plan that passes on its application, and that has none of its secrets."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

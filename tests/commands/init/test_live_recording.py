@@ -1,7 +1,5 @@
 """A stack in a test network is recorded while a command or a person uses it."""
 
-from __future__ import annotations
-
 import os
 import pty
 import re

@@ -1,7 +1,5 @@
 """A column is renamed in a fresh clone, whose plan an earlier release has learned."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from pathlib import Path

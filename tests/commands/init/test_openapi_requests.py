@@ -37,7 +37,7 @@ class Order(BaseModel):
     price: float = Field(gt=1, lt=2)
     sizes: set[Size] = Field(min_length=2)
     payment: Card | Invoice = Field(discriminator="kind")
-    parent: "Order | None"
+    parent: Order | None
 
 
 @app.post("/orders")

@@ -1,7 +1,5 @@
 """A plan that does not compile is never saved, and a failed check is found by its line."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

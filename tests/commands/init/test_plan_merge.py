@@ -1,7 +1,5 @@
 """Recording again replaces and adds lines of a plan, and keeps the edits of its user."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import shutil

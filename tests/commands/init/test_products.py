@@ -1,7 +1,5 @@
 """Each row of the table of products is complete, and a new database needs no other shared file."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """`planc init` learns applications that others wrote. tests/benchmarks/applications has more."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

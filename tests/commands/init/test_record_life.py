@@ -1,7 +1,5 @@
 """A generated plan passes on healthy APIs, and not on those that were broken in the survey too."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A recording becomes a plan with all of its writes, and with none of its private values."""
 
-from __future__ import annotations
-
 import copy
 import random
 import re

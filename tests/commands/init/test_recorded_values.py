@@ -1,7 +1,5 @@
 """A recorded value stays out of the project unless the plan needs it, and a secret always does."""
 
-from __future__ import annotations
-
 import json
 import os
 import random
@@ -36,6 +34,7 @@ from tests.commands.init.test_learning import (
     load_of,
     sender,
 )
+lazy from tests.commands.init.test_recorded_plans import InProcess
 
 from planc.cli.init.secret_notices import keep_secrets
 from planc.init.binding.acknowledgements import Acknowledgement
@@ -202,8 +201,6 @@ def test_personal_values_keep_their_shape() -> None:
 
 @pytest.mark.parametrize("name", ["lovelace", "boards"])
 def test_a_sign_up_keeps_only_its_invitation_even_if_a_route_has_its_name(name: str) -> None:
-    from tests.commands.init.test_recorded_plans import InProcess  # It imports this module.
-
     class ByInvitation(Shop):
         def api(self, method, path, headers, body):
             is_uninvited = path == "users" and body["einladung"] != "walnut"

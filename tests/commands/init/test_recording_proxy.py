@@ -1,7 +1,5 @@
 """The recording proxy is transparent to real clients, and reports what they sent."""
 
-from __future__ import annotations
-
 import http.client
 import socket
 import threading

@@ -4,8 +4,6 @@ The server refuses any byte that the recording did not have. A write is therefor
 its replay is exact, and the plan passes only if its own request is.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Routes in a query, links that change data, and ids that are all 1 in a fresh system."""
 
-from __future__ import annotations
-
 import re
 
 from tests.commands.init import test_learning

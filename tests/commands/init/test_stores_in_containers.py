@@ -1,7 +1,5 @@
 """Databases inside containers: their files are found and read, in any kind of volume."""
 
-from __future__ import annotations
-
 import pickle
 from pathlib import Path
 

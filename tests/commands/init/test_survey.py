@@ -1,7 +1,5 @@
 """Without a recording, the survey records the operations of servers on loopback by itself."""
 
-from __future__ import annotations
-
 import json
 import socket
 import threading
@@ -18,6 +16,7 @@ from fastapi import Cookie, FastAPI, Form, Header, HTTPException, Response
 from fastapi.responses import HTMLResponse, JSONResponse, RedirectResponse
 from pydantic import BaseModel, Field
 from tests.commands.init.guessed_plans import LOOPBACK, Clock, guessed, http_to, learned, summary_of
+lazy from tests.commands.init.notes_server import serving
 
 from planc.cli.main import main
 from planc.init.binding.offers import Page
@@ -30,6 +29,7 @@ from planc.init.printing.stack_plan import StackPlan
 from planc.init.recording.exchanges import Answer, EntryPoint
 from planc.init.recording.plan_client import Send
 from planc.init.recording.survey.request_templates import KEY, NUMBER, ExampleRequest
+lazy from planc.init.guessing.grpc_methods import GrpcSender
 
 Serve = Callable[[Any], int]
 
@@ -413,10 +413,6 @@ def test_a_server_that_only_fails_cannot_pass() -> None:
 
 def test_reflection_gives_the_methods_of_a_grpc_server() -> None:
     pytest.importorskip("grpclib")
-    from tests.commands.init.notes_server import serving
-
-    from planc.init.guessing.grpc_methods import GrpcSender
-
     with serving(LOOPBACK, 0) as first, serving(LOOPBACK, 0) as second:
         sender = GrpcSender(LOOPBACK, EntryPoint("api", second), float("inf"))
         with closing(sender):

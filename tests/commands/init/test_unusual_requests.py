@@ -1,7 +1,5 @@
 """Tenants in the host, ids in lists, and forms that both create and update."""
 
-from __future__ import annotations
-
 import json
 from base64 import b64decode, b64encode
 from urllib.parse import parse_qsl, urlsplit

@@ -1,7 +1,5 @@
 """Each usual kind of write gets the check of its own effect or is named, in each style of API."""
 
-from __future__ import annotations
-
 import pytest
 from tests.commands.init.issue_tracker import Extensions, Forms, GraphQl, Links, Rest, Trpc
 from tests.commands.init.test_complete_learning import project

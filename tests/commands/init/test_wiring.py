@@ -1,7 +1,6 @@
 """Tests of the variables by which `planc init --with` connects a service to bundled servers."""
 
 # ruff: noqa: E501  (Each case is one row of a table.)
-from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path

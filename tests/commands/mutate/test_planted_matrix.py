@@ -1,7 +1,5 @@
 """Tests of the planted-bug matrix: only `failed` is a catch, and a missed bug is a finding."""
 
-from __future__ import annotations
-
 import json
 import xml.etree.ElementTree as ET
 from io import StringIO
@@ -9,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from tests.runtime.report.conftest import summary
+lazy from markdown_it import MarkdownIt
 
 from planc.cli.console import rich_console
 from planc.cli.output.bug_matrix import show
@@ -173,8 +172,6 @@ def test_every_file_names_what_caught_a_bug(tmp_path: Path) -> None:
 
 
 def test_markdown_escapes_the_plans_text(tmp_path: Path) -> None:
-    from markdown_it import MarkdownIt
-
     page = report.as_markdown(caught_by(STUCK, verdict="failed"))
     html = MarkdownIt("gfm-like", {"linkify": False}).render(page)
     assert html.count("<tr>") == 3

@@ -1,7 +1,5 @@
 """Tests of `planc mutate --source`: mutation operators, project copies and verdicts."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -3,8 +3,6 @@
 guesses.txt is model-labelled.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Fixtures that check plan text as `planc check` does."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from importlib import resources
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The readers of the files of `cases from`."""
 
-from __future__ import annotations
-
 import csv
 import io
 import random

@@ -1,7 +1,5 @@
 """Tests that `use` paths resolve correctly and never leave the project."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

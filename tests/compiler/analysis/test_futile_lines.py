@@ -1,7 +1,5 @@
 """Tests that `planc check` reports the lines that cannot mean what they say, and no others."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

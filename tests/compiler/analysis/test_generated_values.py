@@ -1,7 +1,5 @@
 """Tests for schema files and for workloads that write generated values."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests that each invalid example plan produces exactly its expected diagnostic."""
 
-from __future__ import annotations
-
 from importlib import resources
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests that every amount has a limit, however the plan computes the value."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from pathlib import Path

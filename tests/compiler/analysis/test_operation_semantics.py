@@ -1,7 +1,5 @@
 """Tests for the inference of operation semantics from names and requests."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

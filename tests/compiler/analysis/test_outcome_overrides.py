@@ -1,7 +1,5 @@
 """Tests for the warnings about `fail on` and `unknown on` codes that can never match."""
 
-from __future__ import annotations
-
 import pytest
 from tests.compiler.analysis.conftest import Codes
 

@@ -1,7 +1,5 @@
 """Tests for scoping and name resolution."""
 
-from __future__ import annotations
-
 import pytest
 from tests.compiler.analysis.conftest import Codes, Model
 

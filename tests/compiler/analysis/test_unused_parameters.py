@@ -1,7 +1,5 @@
 """A parameter that has no effect is reported wherever it gets a value."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Loading and validation of planc.yaml."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

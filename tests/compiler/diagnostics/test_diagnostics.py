@@ -1,7 +1,5 @@
 """Diagnostic sets, the catalogue of codes and spelling suggestions."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

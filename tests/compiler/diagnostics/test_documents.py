@@ -1,7 +1,5 @@
 """SARIF and GitLab reports, validated against their schemas."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

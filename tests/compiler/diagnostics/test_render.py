@@ -1,7 +1,5 @@
 """Diagnostics in each output format, as snapshots."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

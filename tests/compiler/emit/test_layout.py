@@ -1,7 +1,5 @@
 """Tests that `ruff format` leaves the layout unchanged, at its default width and a wider one."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """Tests that printed literals evaluate to their values and match the formatter's style."""
 
-from __future__ import annotations
-
 import ast
 
 import pytest

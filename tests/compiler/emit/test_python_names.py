@@ -1,7 +1,5 @@
 """Tests that the names in a plan become valid, distinct Python names."""
 
-from __future__ import annotations
-
 import keyword
 
 import pytest

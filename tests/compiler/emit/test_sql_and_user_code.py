@@ -1,7 +1,5 @@
 """Tests for the SQL parameters and the `user_code` list of generated modules."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for the units of amounts and table columns in generated modules."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

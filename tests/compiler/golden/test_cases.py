@@ -4,8 +4,6 @@ Its expected modules are in generated/, and its expected diagnostics are in stde
 PLANC_UPDATE_GOLDEN=1 rewrites them; review the difference before you commit it.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import os
 import shutil

@@ -1,7 +1,5 @@
 """The compiler and the adapter for other modules find the same facts in a scenario."""
 
-from __future__ import annotations
-
 import inspect
 import re
 import runpy

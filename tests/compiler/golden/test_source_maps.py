@@ -1,7 +1,5 @@
 """Tests that the runtime maps every generated statement and nested action to its plan line."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator
@@ -33,7 +31,7 @@ def calls(tree: ast.Module) -> Iterator[ast.expr | ast.stmt]:
 def test_every_line_is_found(module: Path) -> None:
     """The quotes must lead to the lines whose numbers the emitter wrote in their place."""
     case = CASES / module.relative_to(CASES).parts[0]
-    with mock.patch("planc.emit.source_line_comments.quote_lines", lambda text, plan: text):
+    with mock.patch("planc.pipeline.build.quote_lines", lambda text, plan: text):
         modules = pipeline.compile(root=case, cache=False).modules
     [numbered] = (each.text for each in modules if case / each.output == module)
     lines, found = numbered.split("\n"), module_map(str(module))

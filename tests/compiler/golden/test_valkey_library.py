@@ -1,7 +1,5 @@
 """The library `planc/valkey` and its starter plans are generated from those of Redis."""
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path

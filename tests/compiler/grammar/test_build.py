@@ -1,7 +1,5 @@
 """Consistency of the grammar with LALR(1) and with the tree builder."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc.syntax.lalr import builder_method

@@ -1,7 +1,5 @@
 """The syntax error examples, each of which must produce its declared diagnostic."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc.diagnostics import all_codes

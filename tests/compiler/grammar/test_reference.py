@@ -1,7 +1,5 @@
 """The generated language reference, which must be up to date and have valid examples."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

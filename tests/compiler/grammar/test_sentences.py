@@ -1,7 +1,5 @@
 """Sentences generated from the grammar, which check that the lexer agrees with its rules."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import HealthCheck, given, settings
 from tests.support import plans

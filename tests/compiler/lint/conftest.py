@@ -1,7 +1,5 @@
 """Fixtures that lint plan text as a separate project."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from pathlib import Path
 

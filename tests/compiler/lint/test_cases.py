@@ -4,8 +4,6 @@ PLANC_UPDATE_GOLDEN=1 rewrites `expected`, and `fixed.plan` if the rule has a fi
 difference before you commit it.
 """
 
-from __future__ import annotations
-
 import os
 from functools import cache
 from pathlib import Path

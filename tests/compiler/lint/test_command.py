@@ -1,7 +1,5 @@
 """Tests for the `planc lint` command."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Tests that the documented examples of every rule are valid plans with the stated result."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

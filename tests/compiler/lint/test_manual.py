@@ -1,7 +1,5 @@
 """The manual's examples of `planc lint` work."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Other spellings keep their meaning, and are rewritten only on request."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Property tests of the linter: it never crashes, never runs user code, and fixes safely."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Iterator
 from functools import cache

@@ -1,7 +1,5 @@
 """Tests that the model round-trips through JSON and keeps source locations."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

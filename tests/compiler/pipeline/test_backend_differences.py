@@ -1,7 +1,5 @@
 """The notes of `planc check --on docker` on behaviour that differs from `local`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

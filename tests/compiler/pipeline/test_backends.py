@@ -1,7 +1,5 @@
 """Capability checks of `planc check --on BACKEND`."""
 
-from __future__ import annotations
-
 import pytest
 from tests.compiler.pipeline.conftest import PLAN, Files
 

@@ -1,7 +1,5 @@
 """The compilation cache, which must be used exactly while its inputs are unchanged."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys
@@ -15,6 +13,9 @@ from tests.compiler.pipeline.conftest import LIBRARY, PLAN, Files
 from planc import cache
 from planc.pipeline import build, check, compile
 from planc_host.cache_files import PROJECT_CACHE
+lazy import planc
+lazy import planc_grammar
+lazy import planc_host
 
 
 class Counting:
@@ -185,10 +186,6 @@ def test_nothing_heavy_is_imported_while_nothing_changes(project: Files) -> None
 
 
 def _source_roots() -> list[str]:
-    import planc
-    import planc_grammar
-    import planc_host
-
     return [str(Path(package.__path__[0]).parent) for package in (planc, planc_grammar, planc_host)]
 
 

@@ -1,7 +1,5 @@
 """Effects of planc.yaml on the pipeline."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

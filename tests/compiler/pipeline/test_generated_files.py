@@ -1,7 +1,5 @@
 """Drift detection and transactional writing of generated modules."""
 
-from __future__ import annotations
-
 import os
 import py_compile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Consistency of the language's history properties with the runtime's checkers."""
 
-from __future__ import annotations
-
 import pytest
 from tests.compiler.pipeline.conftest import PLAN, Files
 

@@ -1,7 +1,5 @@
 """The scenario index, which lists tests without running or importing anything."""
 
-from __future__ import annotations
-
 from tests.compiler.pipeline.conftest import PLAN, Files
 
 from planc.pipeline import compile

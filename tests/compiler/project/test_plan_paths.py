@@ -1,7 +1,5 @@
 """Tests of the resolution of path arguments."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Generator of plans with hostile strings, names and paths."""
 
-from __future__ import annotations
-
 import re
 
 from hypothesis import strategies as st

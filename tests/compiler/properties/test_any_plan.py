@@ -1,7 +1,5 @@
 """For every plan that the grammar allows, the compiler returns a module or diagnostics."""
 
-from __future__ import annotations
-
 import tempfile
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """No part of a plan can become code: its strings reach the generated module as data."""
 
-from __future__ import annotations
-
 import ast
 import subprocess
 import sys

@@ -4,8 +4,6 @@ Random plans from the grammar rarely get past name resolution. A mutated real pl
 the later checks.
 """
 
-from __future__ import annotations
-
 import ast
 import random
 import re

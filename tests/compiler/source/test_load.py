@@ -1,7 +1,5 @@
 """Loading and validation of source files."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Error recovery: on any input, the parser terminates, never raises and reports all errors."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 Both parsers receive the tokens of planc's lexer, so the comparison does not involve Lark's lexer.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from functools import cache
@@ -15,6 +13,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from tests.support.plans import plan_texts
+lazy from lark import Token, UnexpectedToken
 
 from planc.source.load import from_text
 from planc.syntax.lalr import LalrParser
@@ -74,8 +73,6 @@ def lark() -> Any:
 
 
 def parse_with_lark(terminals: Terminals) -> Any:
-    from lark import Token, UnexpectedToken
-
     parser = lark().parse_interactive("", start="file")
     try:
         for kind, value in terminals:

@@ -1,7 +1,5 @@
 """Immutability and structural equality of syntax nodes."""
 
-from __future__ import annotations
-
 import copy
 import pickle
 

@@ -1,7 +1,5 @@
 """Syntax trees and spans of each language construct."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The per-user cache of the serialized parser, and the commands that must not load the parser."""
 
-from __future__ import annotations
-
 import os
 import pickle
 import subprocess

@@ -1,7 +1,5 @@
 """Whatever the printer writes parses back to the same node, and has the same value in a run."""
 
-from __future__ import annotations
-
 import json
 import math
 import os

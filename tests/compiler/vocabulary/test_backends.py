@@ -1,7 +1,5 @@
 """Tests that the table of backends is complete and matches the documentation."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests that code asks the table of faults for their traits, instead of listing kinds by hand."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

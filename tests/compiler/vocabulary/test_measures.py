@@ -1,7 +1,5 @@
 """The table of measures, which must stay the only place that a new measure is declared in."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests for the notation of operation semantics and for the checkers' argument order."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names, parse_meaning

@@ -1,7 +1,5 @@
 """The choice of the environment in which a project's commands run."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests that a node's output cannot send commands to a terminal or a CI server."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

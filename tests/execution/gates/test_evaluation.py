@@ -1,7 +1,5 @@
 """Tests of each gate, and of the exit status that follows from the gates."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any

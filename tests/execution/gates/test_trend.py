@@ -1,7 +1,5 @@
 """Tests of the gate `trend` on series of runs, from the scenarios' summaries to its verdict."""
 
-from __future__ import annotations
-
 import random
 import sqlite3
 from collections.abc import Iterable

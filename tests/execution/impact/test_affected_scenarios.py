@@ -1,7 +1,5 @@
 """Tests that `--changed-since` selects every scenario that a change can break, and no others."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests of `planc gaps`: the untested functions, files and catalogue rows, and their ranking."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

@@ -3,8 +3,6 @@
 PLANC_ISOLATED_ENGINE names such an engine that is already running, and has its base images.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Iterator

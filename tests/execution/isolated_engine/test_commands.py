@@ -1,7 +1,5 @@
 """The commands work from a laptop whose engine shares neither files nor processes with it."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

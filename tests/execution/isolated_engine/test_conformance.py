@@ -1,7 +1,5 @@
 """The conformance suite of the backend `docker` passes in a runner container."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """However a command ends, it leaves nothing in the engine. The fixture `laptop` checks that."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """A model of what pytest and its plug-ins can do to a scenario, and of the result of each event."""
 
-from __future__ import annotations
-
 CONFTEST = """
 import os, signal, pytest
 

@@ -1,7 +1,5 @@
 """A repository as a team has it: a src layout, unit tests with plug-ins, and two planc projects."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

@@ -1,7 +1,5 @@
 """pytest finds each scenario once, next to the team's tests, and nothing in a report."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

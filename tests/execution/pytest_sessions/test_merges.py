@@ -1,7 +1,5 @@
 """Edits that merge cleanly in a plan merge cleanly in its module, and give the right module."""
 
-from __future__ import annotations
-
 import subprocess
 from itertools import combinations
 from pathlib import Path

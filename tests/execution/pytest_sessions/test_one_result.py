@@ -1,7 +1,5 @@
 """Every selected scenario has one result in every output, whatever pytest did with it."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

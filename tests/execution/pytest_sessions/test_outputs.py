@@ -1,7 +1,5 @@
 """Reports go to each project's own folder, and `planc run` leaves the team's files alone."""
 
-from __future__ import annotations
-
 import pytest
 from tests.execution.pytest_sessions.repository import (
     NESTED,

@@ -1,7 +1,5 @@
 """The settings of a project's unit tests either work for scenarios, or are named in an error."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import json

@@ -1,7 +1,5 @@
 """Random sequences of edits, commands and pytest's events, compared with a model of the reports."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 from pathlib import Path

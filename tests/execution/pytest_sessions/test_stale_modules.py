@@ -1,7 +1,5 @@
 """A module that does not match its plan never passes, and one without plans still runs."""
 
-from __future__ import annotations
-
 import shutil
 
 import pytest

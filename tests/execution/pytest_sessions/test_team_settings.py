@@ -1,7 +1,5 @@
 """Settings and fixtures of a team's suite neither hide scenarios nor falsify their reports."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

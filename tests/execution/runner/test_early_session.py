@@ -1,7 +1,5 @@
 """The process that `planc run` starts before it has read its options."""
 
-from __future__ import annotations
-
 import os
 import signal
 from pathlib import Path

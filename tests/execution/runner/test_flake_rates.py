@@ -1,7 +1,5 @@
 """Flake rates and Wilson's interval."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

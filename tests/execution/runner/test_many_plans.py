@@ -1,7 +1,5 @@
 """The shortcuts for projects with many plans give the answers of a full collection by pytest."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Iterator

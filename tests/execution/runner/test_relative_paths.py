@@ -1,7 +1,5 @@
 """A relative path is resolved where it enters, because sessions and containers start elsewhere."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

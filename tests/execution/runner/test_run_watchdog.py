@@ -1,7 +1,5 @@
 """The watchdog of a job does not blame a simulated run for the load of the host."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Tests of the pytest process of a run: its request, its progress lines and how it is stopped."""
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

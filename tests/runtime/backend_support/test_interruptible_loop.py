@@ -1,7 +1,5 @@
 """An interrupt wakes an idle event loop, regardless of when it arrives."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

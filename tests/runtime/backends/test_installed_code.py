@@ -1,7 +1,5 @@
 """Disk faults tell a node's code from its data."""
 
-from __future__ import annotations
-
 import os
 from importlib.util import MAGIC_NUMBER
 from pathlib import Path

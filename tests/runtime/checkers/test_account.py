@@ -1,7 +1,5 @@
 """The last right answer, the first wrong one, the faults between them, and the replicas."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Any

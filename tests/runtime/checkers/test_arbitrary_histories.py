@@ -1,7 +1,5 @@
 """Robustness of all checkers, which must return a verdict for any history."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The checkers `bank-total` and `replicas-equal`."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Canonical values, which must match the strings that plans send."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

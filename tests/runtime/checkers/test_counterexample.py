@@ -1,7 +1,5 @@
 """The structured counterexample that reports draw."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The laws of a counterexample, for every checker: it is a proof, and its words are true of it."""
 
-from __future__ import annotations
-
 import random
 import re
 from collections import Counter

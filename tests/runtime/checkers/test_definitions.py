@@ -4,8 +4,6 @@ The oracles for linearizability, sequential consistency, isolation, locks, watch
 writes are in the tests of those checkers.
 """
 
-from __future__ import annotations
-
 import itertools
 import random
 from collections import Counter

@@ -1,7 +1,5 @@
 """Human-readable descriptions of operations."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

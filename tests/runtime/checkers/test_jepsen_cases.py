@@ -3,8 +3,6 @@
 For example, Jepsen calls an empty history valid, and planc calls it inconclusive.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget

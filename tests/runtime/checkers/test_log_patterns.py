@@ -1,7 +1,5 @@
 """The checker for forbidden log lines."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

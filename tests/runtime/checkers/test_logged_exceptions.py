@@ -1,7 +1,5 @@
 """Extraction of exceptions from logs, with their location in user code."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from traceback import format_exception

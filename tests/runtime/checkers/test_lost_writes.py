@@ -1,7 +1,5 @@
 """The checker `no acknowledged write is lost`, including its inconclusive cases."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Any

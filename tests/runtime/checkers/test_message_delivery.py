@@ -1,7 +1,5 @@
 """The message delivery checkers: lost, duplicated, unexpected and reordered messages."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Any

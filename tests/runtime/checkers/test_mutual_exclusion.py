@@ -1,7 +1,5 @@
 """Locks, leases and fencing tokens."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from itertools import combinations

@@ -1,7 +1,5 @@
 """`find_page` against a brute-force model of a list with a limit."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Hashable
 from itertools import combinations, product

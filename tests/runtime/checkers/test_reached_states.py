@@ -1,7 +1,5 @@
 """The checker for `reached "name"`, which searches the nodes' logs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The sequential consistency checker, which respects process order and ignores real time."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from itertools import permutations

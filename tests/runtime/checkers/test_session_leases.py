@@ -1,7 +1,5 @@
 """How long a lock that belongs to a session is certainly held."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import inf
 

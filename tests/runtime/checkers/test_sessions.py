@@ -1,7 +1,5 @@
 """The session guarantee checkers, on constructed violations and on linearizable histories."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The checkers `set-total`, `counter-total` and `unique-ids`."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Any

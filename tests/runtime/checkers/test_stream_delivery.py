@@ -1,7 +1,5 @@
 """The delivery checkers judge each subscriber by what it was owed."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Vacuous histories, on which no property may pass."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The watch checkers: order, validity, agreement and completeness of events."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Any

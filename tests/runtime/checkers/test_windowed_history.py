@@ -1,7 +1,5 @@
 """Windowed histories, which must accept valid runs and keep the violations inside the window."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

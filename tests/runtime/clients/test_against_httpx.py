@@ -1,7 +1,5 @@
 """Differential tests of workloads, calls, steps and probes against httpx, on generated messages."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import gzip

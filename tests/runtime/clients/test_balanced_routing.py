@@ -1,7 +1,5 @@
 """Clients of a load balancer, against a real server that counts its connections."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

@@ -1,7 +1,5 @@
 """When a client over exec looks up the project's environment."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

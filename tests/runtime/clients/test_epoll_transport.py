@@ -1,7 +1,5 @@
 """The epoll transport delivers all data in both directions and reports each close once."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import struct

@@ -1,7 +1,5 @@
 """Classification of the exit codes of a command-line client."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

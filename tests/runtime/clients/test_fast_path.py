@@ -1,7 +1,5 @@
 """The HTTP fast path and the slow path send the same requests and record the same history."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools
@@ -127,7 +125,7 @@ async def seen(
                         return
                     writer.write(piece)
                     await writer.drain()
-        except (asyncio.IncompleteReadError, ConnectionError):
+        except asyncio.IncompleteReadError, ConnectionError:
             pass
         finally:
             writer.close()

@@ -1,7 +1,5 @@
 """The outcome of a flow follows from the replies to its requests."""
 
-from __future__ import annotations
-
 import itertools
 from typing import Any
 

@@ -1,7 +1,5 @@
 """HTTP clients against a real server on loopback that answers, refuses, stalls and hangs up."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import AsyncIterator, Awaitable, Callable
@@ -43,7 +41,7 @@ async def server(respond: Answer) -> AsyncIterator[int]:
                 if not reply:
                     await stalled.wait()
                 writer.write(reply)
-        except (asyncio.IncompleteReadError, ConnectionError):
+        except asyncio.IncompleteReadError, ConnectionError:
             pass
         finally:
             writer.close()

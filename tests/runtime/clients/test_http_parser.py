@@ -1,7 +1,5 @@
 """The HTTP parser agrees with h11, however a response is fragmented."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

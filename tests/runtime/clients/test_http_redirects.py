@@ -1,7 +1,5 @@
 """Redirects are followed as HTTP clients follow them, but only within the cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time
@@ -45,7 +43,7 @@ async def node(answer: Answer, ports: list[int], log: list[str]) -> AsyncIterato
                 extra = f"Location: {location}\r\n" if location else ""
                 extra += f"Content-Length: {len(text)}\r\n"
                 writer.write(f"HTTP/1.1 {status} -\r\n{extra}\r\n{text}".encode())
-        except (asyncio.IncompleteReadError, ConnectionError):
+        except asyncio.IncompleteReadError, ConnectionError:
             pass
         finally:
             writer.close()

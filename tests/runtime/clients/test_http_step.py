@@ -1,7 +1,5 @@
 """The timeout of an `http` step covers the whole exchange."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """TCP line, command-line and Python clients, on real sockets and processes."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import sys

@@ -1,7 +1,5 @@
 """Outcomes of HTTP statuses, and the effect of `absent when` in any protocol."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

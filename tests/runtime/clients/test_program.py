@@ -1,7 +1,5 @@
 """A client's long-lived program never yields a wrong definite outcome, however it misbehaves."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

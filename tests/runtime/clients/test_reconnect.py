@@ -1,7 +1,5 @@
 """A client reconnects, without an error, after the server has closed an idle connection."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

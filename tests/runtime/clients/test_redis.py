@@ -1,7 +1,5 @@
 """Redis clients against a real server."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

@@ -1,7 +1,5 @@
 """The Redis client on a real cluster of three primaries and three replicas."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

@@ -1,7 +1,5 @@
 """Redis outcomes and values on a real server, read back through redis-py."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

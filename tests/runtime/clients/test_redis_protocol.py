@@ -1,7 +1,5 @@
 """The RESP parser and both client paths agree with redis-py, however a reply is fragmented."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

@@ -1,7 +1,5 @@
 """The same behaviour of a service gets the same reply class in every protocol, and in a flow."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sqlite3

@@ -1,7 +1,5 @@
 """Cookies and forms reach a Starlette application as they do from httpx."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import random

@@ -1,9 +1,8 @@
 """SQL clients against SQLite, and against fake drivers with scripted failures."""
 
-from __future__ import annotations
-
 import asyncio
 import random
+import sqlite3
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -90,8 +89,6 @@ def ask(
 
 @pytest.fixture
 def file(tmp_path: Path) -> str:
-    import sqlite3
-
     path = str(tmp_path / "lists.db")
     with sqlite3.connect(path) as connection:
         connection.execute("create table lists (k text primary key, v int)")

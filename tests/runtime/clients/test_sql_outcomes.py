@@ -1,7 +1,5 @@
 """SQL outcomes on real databases: a second connection reads back what each error left behind."""
 
-from __future__ import annotations
-
 import asyncio
 import importlib
 import itertools

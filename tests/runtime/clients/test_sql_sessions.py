@@ -1,7 +1,5 @@
 """Transactions step by step, on SQLite: it locks the whole file, so that who waits is known."""
 
-from __future__ import annotations
-
 import asyncio
 import sqlite3
 from pathlib import Path

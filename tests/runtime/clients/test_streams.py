@@ -1,7 +1,5 @@
 """Server-sent events and WebSocket, against uvicorn, the `websockets` library and Chromium."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Tests that a closed connection keeps nothing of an incomplete reply."""
 
-from __future__ import annotations
-
 import asyncio
 import tracemalloc
 

@@ -1,7 +1,5 @@
 """Clients of every protocol over TLS, against real servers on loopback."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import ssl

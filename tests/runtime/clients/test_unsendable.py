@@ -1,7 +1,5 @@
 """Line and command clients with arguments that are binary, or that cannot be encoded at all."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import time

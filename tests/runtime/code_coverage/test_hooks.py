@@ -1,7 +1,5 @@
 """A save must not wait for a thread that cannot go on."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """One service in each language, crashed once, against its marks and its language's own tool."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Go programs that are built and ended in different ways, and what planc says about lost data."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

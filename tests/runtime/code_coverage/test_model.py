@@ -1,7 +1,5 @@
 """The coverage model without any process: merging, components, gates and estimates."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

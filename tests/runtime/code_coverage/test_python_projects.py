@@ -1,7 +1,5 @@
 """The denominator of Python projects, against coverage.py's own report."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

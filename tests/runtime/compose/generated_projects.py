@@ -1,7 +1,5 @@
 """Seeded generator of Compose projects that mix the short and long syntax across several files."""
 
-from __future__ import annotations
-
 from random import Random
 
 VARIABLES = {"SHELL_ONLY": "from shell", "BOTH": "shell wins", "EMPTY": ""}

@@ -1,7 +1,5 @@
 """Differential tests: planc and `docker-compose config` read the same projects in the same way."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests that `planc diff` and `--changed-since` notice every input of a stack, and no secret."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

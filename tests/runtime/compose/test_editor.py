@@ -1,7 +1,5 @@
 """Tests of the language server's knowledge of Compose files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Which Compose files `planc init`, the compiler and a run choose."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of `use "compose.yaml"` and `extend`, from the plan to the runtime's services."""
 
-from __future__ import annotations
-
 import runpy
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The routes in Traefik's labels replace a proxy that needs the engine's socket."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

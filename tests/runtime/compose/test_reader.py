@@ -1,7 +1,5 @@
 """Tests of the Compose reader that need no oracle: limits, refusals, warnings and secrecy."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from random import Random

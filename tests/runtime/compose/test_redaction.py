@@ -1,7 +1,5 @@
 """Tests of which values are secret, and of their removal from a scenario's files."""
 
-from __future__ import annotations
-
 import base64
 import html
 import itertools

@@ -1,7 +1,5 @@
 """Tests that run a small stack through the command line."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import time

@@ -1,7 +1,5 @@
 """Tests of the backends that see which nodes use which others."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc_runtime.interfaces.backend import HasLinks, HasPortFaults, ObservesCalls

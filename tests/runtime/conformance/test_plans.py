@@ -1,7 +1,5 @@
 """The conformance plans pass on `local` and on `docker`, with and without an image or root."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The compiler's capability tables match what the worlds report and what the suite tests."""
 
-from __future__ import annotations
-
 import inspect
 import os
 from pathlib import Path

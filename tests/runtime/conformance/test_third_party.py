@@ -46,7 +46,7 @@ def backend():
 """
 
 
-def _run(folder: Path, change: str, *options: str) -> "subprocess.CompletedProcess[str]":
+def _run(folder: Path, change: str, *options: str) -> subprocess.CompletedProcess[str]:
     (folder / "test_mine.py").write_text(MODULE.format(change=change))
     return launch.pytest("-p", "no:cacheprovider", "-q", "-rfs", *options, cwd=folder)
 

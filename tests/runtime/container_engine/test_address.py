@@ -1,7 +1,5 @@
 """planc finds the engine that the `docker` program finds, and reaches it over TLS and SSH."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """What a runner container gets from this host: files, variables and logins."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

@@ -1,7 +1,5 @@
 """Reading and restoring real databases under a running service, and refusing those of the user."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -14,6 +12,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
+lazy import docker
 
 from support.docker import python_image, require_engine
 from support.sandboxes import as_user
@@ -245,8 +244,6 @@ def test_a_server_behind_a_proxy_is_only_read(folder, users_postgres):
 
 @nightly
 def test_only_the_private_files_of_a_container_are_restored(folder):
-    import docker
-
     require_engine()
     (folder / "bound").mkdir()
     with closing(docker.from_env()) as engine:

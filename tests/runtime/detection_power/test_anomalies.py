@@ -3,8 +3,6 @@
 Every anomaly that counts must be a real violation, whether or not the checker detected it.
 """
 
-from __future__ import annotations
-
 import random
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Power analysis: a pass reports the anomalies it would detect, or becomes inconclusive."""
 
-from __future__ import annotations
-
 import random
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """A small test project: a plan, an asyncio service, and modules in the form that planc emits."""
 
-from __future__ import annotations
-
 import linecache
 import textwrap
 import types

@@ -1,7 +1,5 @@
 """Tests of the decision on a scenario's runs, and of their folders. Nothing is run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path

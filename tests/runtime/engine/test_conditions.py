@@ -1,7 +1,5 @@
 """Tests of `eventually`, `stays`, `always`, `never` and `wait until`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_runtime.results.summary import ScenarioVerdict

@@ -1,7 +1,5 @@
 """Tests of `Strategy.stop_at`, which ends a scenario as soon as one check has failed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests that whole scenarios do linear work, on small inputs of tests/benchmarks/growth."""
 
-from __future__ import annotations
-
 import runpy
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests that project modules are found in the same way on every backend."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

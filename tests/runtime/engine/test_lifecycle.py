@@ -2,8 +2,6 @@
 pass.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import re

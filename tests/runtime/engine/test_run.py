@@ -1,7 +1,5 @@
 """Tests of a whole scenario on `sim`, from its first statement to its output folder."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Tests that the nodes' data directory has a path short enough for Unix sockets."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Any

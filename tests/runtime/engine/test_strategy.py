@@ -1,7 +1,5 @@
 """Tests that tags reach the engine only through the strategy of a scenario."""
 
-from __future__ import annotations
-
 import ast
 from pathlib import Path
 

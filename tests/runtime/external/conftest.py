@@ -1,7 +1,5 @@
 """A project whose plans run against servers that the test starts on loopback."""
 
-from __future__ import annotations
-
 import json
 import runpy
 import socket

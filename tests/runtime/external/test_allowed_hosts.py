@@ -1,7 +1,5 @@
 """A run reaches only the hosts that the command line names. All addresses here are loopback."""
 
-from __future__ import annotations
-
 import select
 import socket
 import subprocess

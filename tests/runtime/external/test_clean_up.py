@@ -1,7 +1,5 @@
 """`after scenario` reaches a running server, however the scenario ends."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A system that planc did not start gets no fault after it has failed a check."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc_runtime.results.part_verdicts import part_results

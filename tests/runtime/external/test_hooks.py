@@ -1,7 +1,5 @@
 """Faults that the plan defines as commands or requests."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

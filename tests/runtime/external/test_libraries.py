@@ -1,7 +1,5 @@
 """The bundled libraries attach to real servers that are already running."""
 
-from __future__ import annotations
-
 import os
 import select
 import shutil

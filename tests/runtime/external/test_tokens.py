@@ -1,7 +1,5 @@
 """Tokens from the environment, and loads that a server rejects."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from typing import Any
@@ -75,7 +73,7 @@ def _short_wait_for_success(monkeypatch: pytest.MonkeyPatch) -> None:
                 await asyncio.sleep(0.01)
         await withhold_fault(history, *state)
 
-    monkeypatch.setattr(first_success, "withhold_fault", after_a_rejection)
+    monkeypatch.setattr("planc_runtime.engine.wiring.statements.withhold_fault", after_a_rejection)
     monkeypatch.setattr(first_success, "FIRST_SUCCESS_TIMEOUT", 0.5)
 
 

@@ -1,7 +1,5 @@
 """Runs against one server do not see each other's data, and a broken server still fails."""
 
-from __future__ import annotations
-
 import pytest
 
 from .conftest import Project

@@ -1,7 +1,5 @@
 """Tests that a fault lasts for its stated duration, however long its verification takes."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

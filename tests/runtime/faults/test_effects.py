@@ -1,7 +1,5 @@
 """Tests that a fault without an effect is recorded as applied, and is inconclusive."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests that every fault of the language is applied, verified and healed on `sim`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of composite faults: sequences, concurrency, weighted choice and repetition."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

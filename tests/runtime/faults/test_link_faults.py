@@ -1,7 +1,5 @@
 """Tests of the links that a fault affects, and of a cluster's baseline network."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from typing import Any

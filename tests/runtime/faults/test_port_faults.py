@@ -1,7 +1,5 @@
 """Faults on one port, from the plan to the verdict."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The types inside an `Any`, from a `.proto` file and from the reflection service of grpclib."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from pathlib import Path

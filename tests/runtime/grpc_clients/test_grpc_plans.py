@@ -1,7 +1,5 @@
 """gRPC in plans: diagnostics, the tools that follow `.proto` files, and whole scenarios."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

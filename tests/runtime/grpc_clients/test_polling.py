@@ -1,7 +1,5 @@
 """Flows that wait for an error status, which must work over gRPC as it does over HTTP."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from typing import Any

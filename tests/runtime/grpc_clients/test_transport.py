@@ -1,7 +1,5 @@
 """The gRPC transport against servers on grpc-go and on the C core, and against scripted faults."""
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 import json

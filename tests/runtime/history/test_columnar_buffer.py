@@ -1,7 +1,5 @@
 """The columnar buffer, whose operations can be materialized at any time."""
 
-from __future__ import annotations
-
 import pickle
 
 from hypothesis import given

@@ -1,7 +1,5 @@
 """Recording, writing and reading of histories."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

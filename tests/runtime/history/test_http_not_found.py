@@ -1,7 +1,5 @@
 """Interpretation of HTTP 404, which means "absent" unless every request gets it."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget

@@ -1,7 +1,5 @@
 """Import of other tools' histories: parsing, pairing and checking."""
 
-from __future__ import annotations
-
 import codecs
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`planc recheck` on generated Jepsen histories, against the definitions of Jepsen's checkers."""
 
-from __future__ import annotations
-
 import json
 import random
 from collections import Counter

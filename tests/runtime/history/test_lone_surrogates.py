@@ -4,8 +4,6 @@ The Redis client returns undecodable bytes as lone surrogates. JSON can represen
 cannot.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Large replies leave the memory, and every reader still gets their values."""
 
-from __future__ import annotations
-
 import json
 import pickle
 import tracemalloc

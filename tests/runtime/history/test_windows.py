@@ -1,7 +1,5 @@
 """The intervals and the operations that belong to each window."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

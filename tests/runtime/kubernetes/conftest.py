@@ -1,7 +1,5 @@
 """Fixtures for tests on the real two-node cluster."""
 
-from __future__ import annotations
-
 import pytest
 
 from support.kubernetes import KubernetesCluster, require_cluster

@@ -1,7 +1,5 @@
 """Builder of the test cluster's images from this host's programs: `images.py DIRECTORY`."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 import sysconfig

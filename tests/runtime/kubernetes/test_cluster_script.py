@@ -1,7 +1,5 @@
 """The isolation and clean-up of the script `cluster`, with idle programs as its daemons."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import signal

@@ -1,7 +1,5 @@
 """The conformance suite on the `kubernetes` backend, whose world runs in the test's process."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The suite plans/kubernetes on the test cluster: deployed from its chart, and adopted."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Faults in real pods, checked by real connections and by the nodes' /proc."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import time

@@ -1,7 +1,5 @@
 """The how-to on the test cluster: its first scenario, the whole page, and a hunt of its plan."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

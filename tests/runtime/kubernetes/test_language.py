@@ -1,7 +1,5 @@
 """A bundled library on the test cluster: chart values, selectors, abort conditions and keys."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

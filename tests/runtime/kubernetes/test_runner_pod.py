@@ -1,7 +1,5 @@
 """The runner pod and the safety rules on the test cluster, mostly as a user with only the Role."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import gzip

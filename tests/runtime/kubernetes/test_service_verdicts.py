@@ -1,7 +1,5 @@
 """planc's verdict on a Deployment agrees with a client that uses its Service at the same time."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import time

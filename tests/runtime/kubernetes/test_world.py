@@ -1,7 +1,5 @@
 """Deployed and adopted releases, and services with an image, through `planc run`."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Tests of the Kubernetes API client against a scripted server."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from contextlib import aclosing

@@ -1,7 +1,5 @@
 """Tests of the options of the `kubernetes` backend, and of how it reads a kubeconfig."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 

@@ -3,8 +3,6 @@
 The comparison needs kubectl, which `tests/runtime/kubernetes/cluster install` provides.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """The dry run predicts what the run does about selections, kinds, autoscalers and agents."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from contextlib import nullcontext

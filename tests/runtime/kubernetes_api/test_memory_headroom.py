@@ -1,7 +1,5 @@
 """The check that a pod has room for agents."""
 
-from __future__ import annotations
-
 import asyncio
 from unittest.mock import AsyncMock
 

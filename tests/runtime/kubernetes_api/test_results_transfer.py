@@ -1,7 +1,5 @@
 """Tests of what enters and leaves the runner pod: the project, results and Secret values."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import json

@@ -1,7 +1,5 @@
 """Tests of the selection, layers and cache of the runner image."""
 
-from __future__ import annotations
-
 import hashlib
 import marshal
 import tarfile

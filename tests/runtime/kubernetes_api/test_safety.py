@@ -1,7 +1,5 @@
 """Tests of the opt-in, the Lease, the journal and the clean-up, against a scripted server."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from dataclasses import asdict, replace

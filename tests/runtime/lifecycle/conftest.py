@@ -1,7 +1,5 @@
 """A project in which one plan at a time is compiled and run in this process."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

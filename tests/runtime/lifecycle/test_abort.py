@@ -1,7 +1,5 @@
 """`abort when`."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

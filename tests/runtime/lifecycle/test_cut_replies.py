@@ -1,7 +1,5 @@
 """A body that planc itself has cut short is not taken for the value of a store."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 

@@ -1,7 +1,5 @@
 """A result says what its disk faults could not do, and which files they spared."""
 
-from __future__ import annotations
-
 import pytest
 
 from .conftest import Project

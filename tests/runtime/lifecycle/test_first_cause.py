@@ -1,7 +1,5 @@
 """Each view of a result leads with the first thing that went wrong."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

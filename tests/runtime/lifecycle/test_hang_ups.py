@@ -1,7 +1,5 @@
 """Clients that give up on a request, as a server with plain streams sees them."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """How the nodes of a cluster bootstrap and join: `first`, `peers`, `args` and their order."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc.cli.main import main

@@ -1,7 +1,5 @@
 """One mistake in a plan is waited for once, and no other scenario is left out because of it."""
 
-from __future__ import annotations
-
 import linecache
 import runpy
 import shutil

@@ -1,7 +1,5 @@
 """Names that resolve to one node, as `getaddrinfo` on another node sees them."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc.cli.main import main

@@ -1,7 +1,5 @@
 """A program is old after an edit of any package that it was built from, and of no other."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Whether a result blames the plan or the system."""
 
-from __future__ import annotations
-
 import runpy
 
 import pytest

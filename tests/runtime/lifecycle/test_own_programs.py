@@ -1,7 +1,5 @@
 """Tests of services that are built from the project's files, or that run among them."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Tests of when a copy of its result replaces a `setup` command, and when it must not."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

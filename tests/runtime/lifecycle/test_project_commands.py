@@ -1,7 +1,5 @@
 """Commands of a project whose virtual environment is neither active nor planc's."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A reply that never ends, and a pattern that never ends, as a plan sees them."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Restart policies, and how automatic restarts affect faults and the verdict."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of the setting `sandbox`. All sockets and data files belong to the test."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

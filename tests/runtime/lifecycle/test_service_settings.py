@@ -1,7 +1,5 @@
 """Tests of `env from`, and of repeated `setup` and `build command` lines."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A mistake in the plan that shows before the first fault is named, with the line to check."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

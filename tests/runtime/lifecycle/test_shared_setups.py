@@ -1,7 +1,5 @@
 """Tests of when the scenarios of one run share the result of `setup once` in a sandbox."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -1,7 +1,5 @@
 """Start order, jobs, group names and the members that `after ready` can name."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`upgrade` and `roll back`."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

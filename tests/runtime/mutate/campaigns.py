@@ -1,7 +1,5 @@
 """Helper that runs a plan's controls against the reference services, in this process."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import runpy

@@ -1,7 +1,5 @@
 """Compiled expressions give the same values and errors as tree evaluation."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

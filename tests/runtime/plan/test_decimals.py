@@ -1,7 +1,5 @@
 """Decimals are exact, wherever a number comes from and wherever it goes."""
 
-from __future__ import annotations
-
 import json
 import operator
 import pickle

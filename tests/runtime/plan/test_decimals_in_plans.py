@@ -1,7 +1,5 @@
 """A plan calculates exactly with the numbers of its literals, cells, mocks and helpers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

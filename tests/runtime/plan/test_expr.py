@@ -1,7 +1,5 @@
 """Expressions: trees of values that can be evaluated, described, and shown as evidence."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 from pathlib import Path

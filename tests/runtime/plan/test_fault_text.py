@@ -1,7 +1,5 @@
 """Formatting of faults in plan syntax."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

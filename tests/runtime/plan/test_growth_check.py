@@ -1,7 +1,5 @@
 """The limits on a value that `set` changes many times."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc_runtime.errors import CannotRun

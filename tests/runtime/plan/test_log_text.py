@@ -1,7 +1,5 @@
 """Tests that a repeated search of a log agrees with a search of all of it, and reads it once."""
 
-from __future__ import annotations
-
 import re
 from random import Random
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests that the operations on long lists take linear time, and mean what they do on short ones."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from decimal import Decimal
 from random import Random

@@ -1,7 +1,5 @@
 """Patterns keep the meaning of their dialect, and one that backtracks is stopped."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """From a line of a generated module to the line of the plan, by its comments alone."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Titles of scenarios with a table show what the plan says, units included."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc_runtime.plan.expressions.expr import value_of, var

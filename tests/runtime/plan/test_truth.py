@@ -1,7 +1,5 @@
 """Tests of the comparisons and conditions of a claim, for each operator and pair of types."""
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64encode
 from datetime import date
 from decimal import Decimal

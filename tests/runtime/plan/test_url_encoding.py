@@ -1,7 +1,5 @@
 """Percent-encoding keeps each interpolated value within its URL component."""
 
-from __future__ import annotations
-
 from urllib.parse import unquote
 
 import pytest

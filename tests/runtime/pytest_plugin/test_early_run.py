@@ -3,8 +3,6 @@
 The project's conftest.py replaces each run with a simulation, and then acts out a script.
 """
 
-from __future__ import annotations
-
 import json
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Tests of the pytest plug-in, each in its own pytest process."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

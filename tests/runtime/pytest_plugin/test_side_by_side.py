@@ -4,8 +4,6 @@ The project's conftest.py replaces the start of a cluster with a simulation, aft
 act out a script: they meet, starve or die. So no test depends on the real load or on timing.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal
@@ -15,6 +13,7 @@ import time
 from pathlib import Path
 
 import pytest
+lazy import psutil
 
 from planc_runtime.results.summary import ScenarioSummary
 
@@ -26,6 +25,7 @@ from dataclasses import replace
 from pathlib import Path
 from planc_runtime.engine import run
 from planc_host import host_admission, host_load
+from planc_runtime.pytest_plugin import execution
 
 SESSION, MARKS = os.getpid(), Path(__file__).with_name("marks")
 host_admission.SPACING, host_admission.PERIOD = 0, 0.01
@@ -47,7 +47,7 @@ def run_scenario(declaration, parameters, options, test):
     {script}
     return result
 
-run.run_scenario = run_scenario
+execution.run_scenario = run.run_scenario = run_scenario
 {more}
 """
 MEET = 'await_mark("a"), await_mark("b")'
@@ -141,8 +141,6 @@ def test_no_fork_outlives_the_run(project, victim):
     while not all((project / "marks" / name).exists() for name in "ab"):
         assert command.poll() is None
         time.sleep(0.02)
-    import psutil  # It cannot be imported where another system is emulated.
-
     forks = [psutil.Process(row[2]) for row in rows(project)]
     if victim == "command":
         command.send_signal(signal.SIGINT)

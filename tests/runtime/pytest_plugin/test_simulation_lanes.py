@@ -1,7 +1,5 @@
 """Simulated scenarios in lanes give the results and the output of a run in sequence."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The excuses of `explore together` come from the judge, in a live run and from a stored record."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from unittest.mock import Mock
 

@@ -41,7 +41,7 @@ def held_at(*work):
     commits.
     """
     start = ["insert into jobs values (1)", "update jobs set taken = true"]
-    statements = [*map(statement, ("web", "worker"), start), *work]
+    statements = [*map(statement, ("web", "worker"), start, strict=False), *work]
     ledger = Ledger(Mock(), lambda machine: machine, {"worker"})
     expected = ExpectedCommits(commits=ledger.kinds_of(work[-1:]))
     whole = Mock(statements=statements, writes=[Mock(entry=Mock(late=expected))])

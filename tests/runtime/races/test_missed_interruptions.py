@@ -1,7 +1,5 @@
 """A trial that never got to its statement leaves a write untested, unless a timer sent that."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from types import SimpleNamespace as Stub

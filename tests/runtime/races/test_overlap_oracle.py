@@ -404,7 +404,9 @@ def with_mails(run, count):
 
 
 def test_a_refused_call_must_not_have_reached_a_mock():
-    serial = Serial(*map(with_mails, serial_runs(optimistic, optimistic), (1, 1, 2, 2)))
+    serial = Serial(
+        *map(with_mails, serial_runs(optimistic, optimistic), (1, 1, 2, 2), strict=False)
+    )
     trial = outcome([optimistic] * 2, (0, 1, 0, 1))
 
     assert judge_effects(with_mails(trial, 1), serial, were_apart=True) is None
@@ -452,6 +454,6 @@ def test_a_stopped_and_retried_write_ends_as_the_whole_write(program, stopped, m
     schedules = ((*stopped, 1, 1), (0, 0), (0, 0, 1, 1))
     runs = (outcome([program] * 2, each) for each in schedules)
 
-    difference = judge_retry(*map(with_mails, runs, mails))
+    difference = judge_retry(*map(with_mails, runs, mails, strict=False))
 
     assert (difference and (difference.harm, difference.needs_read)) == expected

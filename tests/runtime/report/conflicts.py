@@ -1,7 +1,5 @@
 """A failing history for each kind of counterexample, and the two operations that conflict in it."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from tests.runtime.report.conftest import failed

@@ -1,7 +1,5 @@
 """Fixtures that write scenario folders as the engine does."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

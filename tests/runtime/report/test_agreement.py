@@ -1,7 +1,5 @@
 """Agreement of a run's five outputs: HTML, Markdown, JSON, JUnit and the totals line."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The state of each line of a plan in the report."""
 
-from __future__ import annotations
-
 from tests.runtime.report.conftest import summary
 
 from planc_runtime.report.annotated_source import NOT_REACHED, states

@@ -1,7 +1,5 @@
 """Tests of the reporting pipeline, from the folders of scenarios to the report files."""
 
-from __future__ import annotations
-
 import json
 import os
 import stat

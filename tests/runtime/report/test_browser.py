@@ -4,8 +4,6 @@ The report comes from a real run of a store with a planted bug, whose nodes go t
 that a lane can show.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The table of a scenario's measurements per case, in every output format."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

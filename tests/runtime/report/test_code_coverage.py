@@ -1,7 +1,5 @@
 """Code coverage of nodes: combining, scenario contexts and truncated files."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The steps that open a failure name the operations that really conflict."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Counterexample diagrams of real verdicts, with their culprits and arrows."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests of the gates in the reports, which are kept when the reports are rendered again."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

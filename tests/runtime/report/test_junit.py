@@ -1,7 +1,5 @@
 """junit.xml as build servers read it."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

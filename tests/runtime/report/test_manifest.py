@@ -1,7 +1,5 @@
 """Tests that reports distinguish the last run, its omitted scenarios and earlier runs."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

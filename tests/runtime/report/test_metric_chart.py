@@ -1,7 +1,5 @@
 """Metric charts, with one line per node and gaps for missing samples."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import pairwise
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Reconstruction of each node's role over time from the event log."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The excerpt of a log that is too long for a page."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The selection of messages between nodes for a page."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

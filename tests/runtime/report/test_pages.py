@@ -1,7 +1,5 @@
 """The HTML pages: completeness, links, and escaping of text from plans and nodes."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import re

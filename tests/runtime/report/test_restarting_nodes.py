@@ -1,7 +1,5 @@
 """Tests that a report does not call a node down while it may already run."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from types import SimpleNamespace

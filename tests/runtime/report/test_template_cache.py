@@ -1,7 +1,5 @@
 """The bytecode cache of the templates."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

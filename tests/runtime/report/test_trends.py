@@ -1,7 +1,5 @@
 """Trends on the index, and the behaviour without earlier runs."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

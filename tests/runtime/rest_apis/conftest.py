@@ -1,7 +1,5 @@
 """A project whose only service is `notes`."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The line that `planc check` prints for an API that assigns ids gives true verdicts."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

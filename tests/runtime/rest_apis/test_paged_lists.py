@@ -1,7 +1,5 @@
 """Every check that reads a list tells a page from a loss."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

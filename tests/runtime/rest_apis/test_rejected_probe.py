@@ -1,7 +1,5 @@
 """A readiness probe that keeps getting a 4xx status."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests of the readers and writers in `planc_runtime.results`."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

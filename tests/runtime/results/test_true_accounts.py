@@ -1,7 +1,5 @@
 """Tests that an account says only what the record of its run shows."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget

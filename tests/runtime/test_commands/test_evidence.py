@@ -1,7 +1,5 @@
 """A pass of a test command shows that it met its faults, and that it could have failed."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """The tests and results that planc reads from the reports of real runners, and from variants."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

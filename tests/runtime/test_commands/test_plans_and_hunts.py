@@ -1,7 +1,5 @@
 """What the compiler and a hunt make of a test command. The runs of the hunt follow simple rules."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """No file of a report has a credential that a command or a build has printed."""
 
-from __future__ import annotations
-
 import pytest
 from tests.support.running import ran
 

@@ -1,7 +1,5 @@
 """Which files count as the reports of an execution, with real processes and no cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The verdicts of scenarios that run a test command against real processes."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

@@ -1,7 +1,5 @@
 """Bounds on the work of a load, in function calls, which do not depend on the host's speed."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

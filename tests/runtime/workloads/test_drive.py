@@ -1,7 +1,5 @@
 """Workload scheduling in virtual time, on fake connections with scripted latencies."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

@@ -1,7 +1,5 @@
 """Workload rules that preserve evidence: held keys, reserved elements and fencing tokens."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from collections.abc import Callable

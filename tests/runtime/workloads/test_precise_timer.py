@@ -1,7 +1,5 @@
 """The precise timer fires once per time, never early, and not after it is cancelled."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

@@ -1,7 +1,5 @@
 """Rates and arguments, without a clock."""
 
-from __future__ import annotations
-
 import itertools
 import random
 

@@ -1,7 +1,5 @@
 """Operations that refer to earlier values use values that were actually written."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from typing import Any

@@ -1,7 +1,5 @@
 """Runners for self-contained blocks: plan fragments, Python, settings and data."""
 
-from __future__ import annotations
-
 import ast
 import json
 import tomllib

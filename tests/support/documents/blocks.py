@@ -12,8 +12,6 @@ A page is plain Markdown. These annotations say how a block runs:
     <!-- not run: REASON -->             the next block is not run, for this reason
 """
 
-from __future__ import annotations
-
 import re
 import runpy
 from dataclasses import dataclass, field

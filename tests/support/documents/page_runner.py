@@ -4,8 +4,6 @@ The output of each command is compared with the page. Repeated spaces and durati
 line `...` matches any lines, and … matches anything within a line.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

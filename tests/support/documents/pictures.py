@@ -5,8 +5,6 @@ depend on the host's fonts, so each PNG file stores a digest of those parts inst
 runs the page compares the digest, and needs no browser.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json
@@ -24,6 +22,7 @@ from typing import Any
 
 from lxml import html
 from markdown_it import MarkdownIt
+lazy from playwright.sync_api import sync_playwright
 
 from support.documents.blocks import ROOT, pages
 from support.documents.page_runner import PageRunner
@@ -163,8 +162,6 @@ def main() -> None:
 
 
 def _renew(picture: Picture, report: Path) -> None:
-    from playwright.sync_api import sync_playwright
-
     program = next(filter(None, map(shutil.which, BROWSERS)), None)
     if program is None:
         sys.exit(f"{picture.file.name} is stale, and needs Chromium: apt-get install chromium")

@@ -3,8 +3,6 @@
 Each example becomes a scenario with five Raft nodes.
 """
 
-from __future__ import annotations
-
 import textwrap
 
 from planc_grammar.reference import ReferenceEntry, read_pages

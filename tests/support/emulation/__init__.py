@@ -8,8 +8,6 @@ bundles, so they are not planc's own opinion. `startup.py` applies them, and say
 emulates. The kernel and the file system remain those of Linux.
 """
 
-from __future__ import annotations
-
 import ast
 import importlib.util
 import json

@@ -21,6 +21,12 @@ import stat
 import sys
 import sysconfig
 import types
+lazy import fcntl
+lazy import gc
+lazy import resource
+lazy import select
+lazy import selectors
+lazy import subprocess
 
 with open(os.path.join(os.path.dirname(__file__), "settings.json"), encoding="utf-8") as _file:
     SETTINGS = json.load(_file)
@@ -92,10 +98,6 @@ def _hide_linux(applies):
 
 
 def _become_macos():
-    import fcntl
-    import resource
-    import selectors
-
     sysconfig.get_config_vars()
     sys.platform = "darwin"
     for name, missing in SETTINGS["missing"].items():
@@ -159,8 +161,6 @@ def _become_macos():
 
 
 def _renumber_errors():
-    import gc
-
     # The interpreter's own table selects the subclass of OSError.
     tables = (each for each in gc.get_referrers(ConnectionRefusedError) if isinstance(each, dict))
     classes = next(each for each in tables if errno.ECONNREFUSED in each)
@@ -225,9 +225,6 @@ def _disguise(module, missing, replaced=None):
 
 
 def _windows_modules():
-    import fcntl
-    import select
-
     def locking(number, mode, _length):
         try:
             fcntl.flock(number, fcntl.LOCK_EX | fcntl.LOCK_NB if mode else fcntl.LOCK_UN)
@@ -245,9 +242,6 @@ def _windows_modules():
 
 
 def _become_windows():
-    import selectors
-    import subprocess
-
     absent = {name for name, missing in SETTINGS["missing"].items() if missing is None}
     for name, missing in SETTINGS["missing"].items():
         if missing:

@@ -6,8 +6,6 @@ The program is forked from a server that has imported it, unless the fork would 
 interpreter. Mark a test `cold` if the start itself is its subject, such as imports or hash seeds.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from typing import Any

@@ -1,7 +1,5 @@
 """Client of the tests' fork servers, and the state that a fork shares with its server."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os
@@ -10,6 +8,8 @@ import threading
 from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
+lazy import fcntl
+lazy import resource
 
 from planc.execution.runner.forkserver_client import ForkedProcess
 from planc_host.system_calls.messages import send_with_descriptors
@@ -55,8 +55,6 @@ class Connection:
     def fork(
         self, program: Program, environment: Mapping[str, str], descriptors: Mapping[int, int]
     ) -> ForkedProcess:
-        import fcntl
-
         variables = {name: os.fspath(value) for name, value in environment.items()}
         arguments = [json.dumps(program), json.dumps(_resource_limits())]
         message = ForkRequest(arguments, variables, list(descriptors)).encode()
@@ -73,7 +71,5 @@ class Connection:
 
 
 def _resource_limits() -> list[tuple[int, tuple[int, int]]]:
-    import resource
-
     kinds = (kind for name, kind in vars(resource).items() if name.startswith("RLIMIT_"))
     return [(kind, resource.getrlimit(kind)) for kind in kinds]

@@ -4,8 +4,6 @@ It applies to the commands of `launch`, and to the programs of planc that planc 
 Pipes, timeouts and signals remain those of `Popen`.
 """
 
-from __future__ import annotations
-
 import inspect
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """A pytest plug-in that keeps the fork servers of a test process, and sees what its tests start."""
 
-from __future__ import annotations
-
 import json
 import os
 import socket
@@ -10,6 +8,7 @@ import sys
 from collections.abc import Iterator
 from contextlib import ExitStack
 from pathlib import Path
+lazy import fcntl
 
 import pytest
 
@@ -77,8 +76,6 @@ def _are_servers_usable() -> bool:
 
 def _start_servers() -> None:
     """Start each server with connections to the earlier ones, so a command can fork its session."""
-    import fcntl
-
     _cleanup.callback(_connections.clear)
     _cleanup.callback(_processes.clear)
     for variables, modules in _SERVERS:

@@ -6,8 +6,6 @@ CONNECTIONS has the servers from which the children fork their own programs, as 
 are imported in addition to those of a session.
 """
 
-from __future__ import annotations
-
 import atexit
 import gc
 import importlib
@@ -21,14 +19,14 @@ import socket
 import sys
 import tempfile
 
+lazy from _pytest.assertion.rewrite import AssertionRewritingHook
+
 from planc_runtime.forkserver import server as forkserver
 from support.launch import forking
 from support.launch.client import Connection, Program
 
 
 def _preload(modules: list[str]) -> None:
-    from _pytest.assertion.rewrite import AssertionRewritingHook
-
     gc.disable()
     forkserver.prepare()
     for name in modules:

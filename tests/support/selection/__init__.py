@@ -1,7 +1,5 @@
 """The pytest plug-ins that decide which tests `.ci/run` and `make test` run."""
 
-from __future__ import annotations
-
 import pytest
 
 from support.selection import changes, fast_selection, journal, phases, rotation, sampling, shards

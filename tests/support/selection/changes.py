@@ -5,8 +5,6 @@ so a change there affects all groups. The manual, a test's helper, a command and
 the groups that mention them. That is a shortcut for a developer, and CI never takes it.
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Iterable, Mapping
@@ -18,8 +16,6 @@ _COMMANDS_AND_TOOLS = [
     f"compiler/planc/{each}" for each in ("cli", "hunt", "init", "mutate", "tools")
 ]
 _VERBS = PurePosixPath("compiler/planc/cli/verbs")
-_REGISTRY = PurePosixPath("runtime/planc_host/optional_parts.py")
-"""It names the modules that are loaded on first use, so any test can depend on those."""
 _MAIN = PurePosixPath("compiler/planc/cli/main.py")
 _SUPPORT = PurePosixPath("tests/support")
 _EVERYTHING = PurePosixPath("tests")
@@ -87,7 +83,7 @@ def pytest_configure(config: pytest.Config) -> None:
     changed = [*new, *_git(root, "diff", "--name-only", "--no-renames", base, "--")]
     sources = {
         path: (root / path).read_text("utf-8", errors="replace")
-        for path in (*new, _REGISTRY, *_git(root, "ls-files", "compiler", "tests"))
+        for path in (*new, *_git(root, "ls-files", "compiler", "tests"))
         if path.suffix == ".py" and (root / path).exists()
     }
     config.stash[_GROUPS] = affected_groups(changed, sources)

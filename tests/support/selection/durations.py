@@ -1,7 +1,5 @@
 """The record of what the tests cost. `make durations` writes it from the journals of `.ci/run`."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping

@@ -4,8 +4,6 @@ With `--fast`, each test function runs a sample of its cases that fits the budge
 without a record runs whole, so an outdated record costs only time.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

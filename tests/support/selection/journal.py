@@ -3,8 +3,6 @@
 With `--journal FILE`, the tests that have passed according to the file do not run again.
 """
 
-from __future__ import annotations
-
 import json
 import os
 from collections import defaultdict
@@ -96,7 +94,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_teardown(item: pytest.Item) -> Generator[None, None, None]:
+def pytest_runtest_teardown(item: pytest.Item) -> Generator[None]:
     """Add the property `cpu` to the JUnit report. A test that takes much longer mostly waits."""
     try:
         yield

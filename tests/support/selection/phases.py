@@ -1,7 +1,5 @@
 """A pytest plug-in that selects the tests of one phase of `.ci/run`."""
 
-from __future__ import annotations
-
 import re
 from enum import StrEnum
 from pathlib import Path

@@ -4,8 +4,6 @@
 test elsewhere does not change which tests a submission meets.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import pytest

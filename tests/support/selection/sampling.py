@@ -6,8 +6,6 @@ turn of the rotation keeps other cases.
 `--sample N` reduces a whole session to N tests of each file.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterable

@@ -1,7 +1,5 @@
 """A pytest plug-in that divides the test files among several hosts, by their recorded durations."""
 
-from __future__ import annotations
-
 from argparse import ArgumentTypeError
 from collections.abc import Mapping
 from typing import NamedTuple

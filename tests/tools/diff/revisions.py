@@ -20,8 +20,6 @@ The hunks that follow are separated by `@@`, and their lines start with `-`, `+`
 a unified diff. They have no line numbers, so the old lines of a hunk must occur exactly once.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

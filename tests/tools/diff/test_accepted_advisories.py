@@ -1,7 +1,5 @@
 """`planc diff` compares the advisories that each scenario accepts, wherever the `allow` is."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -3,8 +3,6 @@
 PLANC_UPDATE_GOLDEN=1 rewrites each `changes` file. Review the difference before committing it.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections import Counter

@@ -1,7 +1,5 @@
 """Tests of changes in the Python code that plans refer to. The code is parsed and never run."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -4,8 +4,6 @@ A weaker condition accepts a value that was rejected before, and rejects none th
 Each generated expectation has an equivalent Python predicate, which is evaluated on many values.
 """
 
-from __future__ import annotations
-
 import random
 import re
 import tempfile

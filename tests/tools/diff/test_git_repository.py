@@ -1,7 +1,5 @@
 """Tests of `planc diff --against REF`, which reads git without modifying the repository."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

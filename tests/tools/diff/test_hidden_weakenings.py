@@ -1,7 +1,5 @@
 """Tests of edits that keep the number of faults and checks, or raise it, but can hide a bug."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

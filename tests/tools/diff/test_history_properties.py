@@ -1,7 +1,5 @@
 """Tests that the diff orders isolation levels by strength."""
 
-from __future__ import annotations
-
 import pytest
 from tests.tools.diff.test_properties import PLAN, resolve
 

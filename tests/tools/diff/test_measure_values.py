@@ -1,7 +1,5 @@
 """A loosened limit is weaker, also if a measure or its factor is behind a `let`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Property tests of the diff of any two plans."""
 
-from __future__ import annotations
-
 import re
 import tempfile
 from collections import Counter

@@ -1,7 +1,5 @@
 """Tests that `planc diff` never calls an edit stronger if it switches the recovery check off."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

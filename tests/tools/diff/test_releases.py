@@ -1,7 +1,5 @@
 """`planc diff`, `--changed-since` and `--watch` notice every input of a release."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`planc diff` compares the `stress` setting that is in effect for each scenario."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

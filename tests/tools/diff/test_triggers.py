@@ -1,7 +1,5 @@
 """`planc diff` reports every change of the step that triggers a fault."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests that `--fail-on weaker` stops every edit that lets a defect pass, for each clause."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The sample project for the editor tests, with one error, one library and one constant."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Mapping

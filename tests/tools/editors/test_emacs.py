@@ -1,7 +1,5 @@
 """Emacs with Eglot, using the settings from the manual."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Neovim, using the settings from the manual."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

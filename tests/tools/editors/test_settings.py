@@ -1,7 +1,5 @@
 """Consistency of the editor settings in the manual with the files that the tests load."""
 
-from __future__ import annotations
-
 import tomllib
 
 import pytest

@@ -8,8 +8,6 @@ run, so this is a separate command. It opens a plan and checks highlighting, dia
 completion.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

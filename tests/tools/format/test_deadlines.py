@@ -1,7 +1,5 @@
 """The deadline of `eventually` and `wait until` on either side, and its canonical place."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc.source.load import from_text

@@ -1,7 +1,5 @@
 """The formatter, which must be idempotent and change only whitespace."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Fixtures that connect a real LSP client to a server process."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import AsyncIterator
 from pathlib import Path

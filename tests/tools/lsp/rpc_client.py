@@ -1,7 +1,5 @@
 """Low-level LSP client, for messages that a well-behaved client would never send."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Text buffers and positions, with all line endings and Unicode characters."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Completion offers the core of the language first, and one spelling of each form."""
 
-from __future__ import annotations
-
 import pytest
 from lsprotocol import types as lsp
 

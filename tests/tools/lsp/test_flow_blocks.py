@@ -1,7 +1,5 @@
 """The language server in the blocks of a flow."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

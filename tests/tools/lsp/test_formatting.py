@@ -1,7 +1,5 @@
 """Formatting in an editor, which must match `planc fmt` with minimal edits."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

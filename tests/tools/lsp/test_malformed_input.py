@@ -1,7 +1,5 @@
 """An untrusted workspace, which must neither run code nor block the server."""
 
-from __future__ import annotations
-
 import os
 from itertools import pairwise
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Hover text for measures."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Robustness of all requests on every prefix of a plan."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Error isolation: an incomplete line must not affect other blocks."""
 
-from __future__ import annotations
-
 import random
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """LSP requests about a range or position of a file."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

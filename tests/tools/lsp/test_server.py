@@ -1,7 +1,5 @@
 """The main LSP features, tested against a real server."""
 
-from __future__ import annotations
-
 import pytest
 from lsprotocol import types as lsp
 from pygls.exceptions import JsonRpcException

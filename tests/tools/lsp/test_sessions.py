@@ -1,7 +1,5 @@
 """Session lifecycle: file changes, multiple projects, shutdown and worker failures."""
 
-from __future__ import annotations
-
 import os
 import pickle
 import select

@@ -1,7 +1,5 @@
 """The language server in the step that triggers a fault."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Per-keystroke requests: semantic token deltas and on-type formatting."""
 
-from __future__ import annotations
-
 import pytest
 from lsprotocol import types as lsp
 

@@ -1,7 +1,5 @@
 """The VS Code extension: its package, and the planc that it starts."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Fixture for Mermaid's own parser, if it is installed."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

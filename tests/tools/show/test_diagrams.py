@@ -1,7 +1,5 @@
 """Tests of the diagrams and prose of a plan, in all output formats."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`planc explain PLAN` states the declared load and the runs of each scenario."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -2,8 +2,6 @@
 1`.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls.call_resolver import (
     EXEC_RESULT,

@@ -2,15 +2,11 @@
 Python.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from planc import model as m
-from planc.analysis.calls.command_resolver import command
 from planc.analysis.calls.form_resolver import with_form, with_query
-from planc.analysis.calls.http_methods import is_http_method
 from planc.analysis.calls.parameter_defaults import call_arguments
 from planc.analysis.expressions.constant_folding import known, value_of
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
@@ -19,7 +15,6 @@ from planc.analysis.expressions.operator_type_rules import check_pattern
 from planc.analysis.expressions.port_checks import check_published_port
 from planc.analysis.names.hidden_field_checks import FieldScope
 from planc.analysis.names.implied_declarations import home_of
-from planc.analysis.names.named_arguments import arity_problem
 from planc.analysis.names.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.source.span import Span
@@ -29,6 +24,10 @@ from planc.vocabulary.keywords import HTTP_METHODS
 from planc_vocabulary.host_name_pattern import HOST_HELP, HOST_NAME
 from planc_vocabulary.protocols import PROTOCOLS, get_protocol
 from planc_vocabulary.scenario_facts import LATENCY_FIELD
+lazy from planc.analysis.calls.command_resolver import command
+lazy from planc.analysis.calls.http_methods import is_http_method
+lazy from planc.analysis.calls.path_targets import address_for
+lazy from planc.analysis.names.named_arguments import arity_problem
 
 HTTP_RESULT = (*PROTOCOLS["http"].answer, LATENCY_FIELD)
 EXEC_RESULT = (*PROTOCOLS["exec"].answer, LATENCY_FIELD)
@@ -315,8 +314,6 @@ class CallResolver:
         first = url.parts[0] if isinstance(url, m.Template) else getattr(url, "value", None)
         is_literal, has_target = isinstance(first, str), bool(node.on or node.port)
         if str(first).startswith("/") if is_literal else has_target:
-            from planc.analysis.calls.path_targets import address_for
-
             address = address_for(self.resolver, node, scope)
             parts = url.parts if isinstance(url, m.Template) else (str(first),)
             if address is None:

@@ -2,8 +2,6 @@
 arguments.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Semantic analysis of `form`, `multipart` and `query`, which encode records in a request."""
 
-from __future__ import annotations
-
 import base64
 from pathlib import PurePosixPath
 

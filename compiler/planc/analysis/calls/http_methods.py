@@ -1,7 +1,5 @@
 """The words that a plan can use as the method of an HTTP request."""
 
-from __future__ import annotations
-
 import re
 from difflib import get_close_matches
 

@@ -1,17 +1,15 @@
 """The default values of an operation's parameters, which the compiler adds to each call."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
-from planc.analysis.names.named_arguments import by_position, value_of
 from planc.analysis.names.scope import Scope
 from planc.source.span import Span
 from planc.syntax import nodes as n
+lazy from planc.analysis.names.named_arguments import by_position, value_of
 
 
 def defaults_of(

@@ -3,8 +3,6 @@
 It is the call of `url` that a user would write, so the usual resolvers analyse it.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.names.implied_declarations import HTTP_PORT, clusters_for_paths

@@ -1,7 +1,5 @@
 """Semantic analysis of a client's token authentication: the login call and the token's header."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.names.scope import Local, Scope

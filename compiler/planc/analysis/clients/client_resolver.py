@@ -1,7 +1,5 @@
 """Semantic analysis of `client` declarations, which define the operations sent to a service."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 
@@ -37,8 +35,8 @@ from planc.analysis.services.tls_settings_resolver import client_tls, tls_words
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
 from planc.vocabulary.keywords import OUTCOME_WORDS, ROUTES
-from planc.vocabulary.plugins import plugin_names
 from planc_vocabulary.protocols import GROUP, HTTP_PROTOCOLS, PROGRAM, PROTOCOLS, get_protocol
+lazy from planc.vocabulary.plugins import plugin_names
 
 _TARGET_NODE_FIELDS = ("name", "ip", "ip6", "port")
 _TARGET_NODE_LOCALS = {

@@ -1,7 +1,5 @@
 """Semantic analysis of dialogues, the messages that open a WebSocket and keep it alive."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls.call_resolver import with_words
 from planc.analysis.expressions.operator_type_rules import condition

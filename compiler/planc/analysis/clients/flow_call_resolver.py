@@ -1,23 +1,21 @@
 """Semantic analysis of the calls in a flow, whose client is still being resolved."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver, with_words
 from planc.analysis.calls.parameter_defaults import call_arguments, defaults_of
-from planc.analysis.clients.flow_result_uses import OUTCOME_FIELDS, result_use
 from planc.analysis.expressions.operator_type_rules import condition
 from planc.analysis.names.hidden_field_checks import FieldScope
-from planc.analysis.names.named_arguments import arity_problem
 from planc.analysis.names.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
 from planc_vocabulary.flow_errors import SUCCEEDED_FIELD, TIMED_OUT_FIELD, AcceptedErrors
 from planc_vocabulary.protocols import Protocol
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
+lazy from planc.analysis.clients.flow_result_uses import OUTCOME_FIELDS, result_use
+lazy from planc.analysis.names.named_arguments import arity_problem
 
 AS_SETUP = " as setup"
 _EXPECTED_ENDINGS: Mapping[str, tuple[str, m.Scalar, AcceptedErrors]] = {

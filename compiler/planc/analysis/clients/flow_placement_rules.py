@@ -1,7 +1,5 @@
 """Rules that decide which statements of a scenario a flow cannot have, each with its reason."""
 
-from __future__ import annotations
-
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 

@@ -4,15 +4,11 @@ A flow has the statements of a scenario. Only its calls differ, and its names sh
 run time, so that none can hide another.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 
 from planc import model as m
 from planc.analysis.clients.flow_call_resolver import AS_SETUP, FlowCallResolver
-from planc.analysis.clients.flow_placement_rules import refusal
-from planc.analysis.names.named_arguments import arity_problem, by_position, value_of
 from planc.analysis.names.scope import Local, Means, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.statements.statement_placement_rules import StatementContext
@@ -22,6 +18,8 @@ from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 from planc.syntax.variables import bound_names
 from planc_vocabulary.protocols import Protocol
+lazy from planc.analysis.clients.flow_placement_rules import refusal
+lazy from planc.analysis.names.named_arguments import arity_problem, by_position, value_of
 
 _CONTEXT = StatementContext("action", block="flow")
 

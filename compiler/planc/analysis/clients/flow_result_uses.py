@@ -4,8 +4,6 @@ An error stops a flow, unless the flow tests how the call has ended. `r.code` ma
 the body, so only a comparison with a status or an outcome counts as such a test.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.syntax import nodes as n

@@ -2,8 +2,6 @@
 found".
 """
 
-from __future__ import annotations
-
 import re
 
 from planc.analysis.settings_reader import SettingsBlock

@@ -10,8 +10,6 @@ in `means="write(key, value)"`. Workloads use it to generate arguments, and chec
 the history.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field

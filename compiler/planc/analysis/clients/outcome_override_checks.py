@@ -2,10 +2,9 @@
 returns.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
+lazy import sqlite3
 
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.diagnostics import Severity, did_you_mean
@@ -77,8 +76,6 @@ def _mismatch(client: n.Client, code: str) -> tuple[str, str] | None:
 
 def _is_sql_code(dialect: Dialect, code: str) -> bool:
     if code.startswith("SQLITE_"):
-        import sqlite3  # Few plans need it, and it slows down the start of the compiler.
-
         known = (code_family(code) or code) in SQLITE_CODES and hasattr(sqlite3, code)
         return known and dialect in (Dialect.SQLITE, Dialect.OTHER)
     if dialect is Dialect.SQLITE:

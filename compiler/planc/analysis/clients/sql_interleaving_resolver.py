@@ -2,8 +2,6 @@
 statement that runs them.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.clients import sql_client_resolver
 from planc.analysis.expressions.expression_resolver import ExpressionResolver

@@ -2,8 +2,6 @@
 node.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.calls.parameter_defaults import check_generated

@@ -1,7 +1,5 @@
 """The files that the services of a stack read, for `planc diff` and `--changed-since`."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Loader of the Compose files that a `use` statement names."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import dataclass
 from pathlib import Path

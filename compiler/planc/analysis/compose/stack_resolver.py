@@ -4,8 +4,6 @@ They belong to the file with the `use` statement. Files that use the same stack 
 which `Symbol.origin` identifies.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from functools import partial

@@ -1,13 +1,8 @@
 """Type checking of built-in function calls and of node selectors such as `any 2 of T`."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expressions import constant_folding
-from planc.analysis.expressions.comparison_type_checks import report_nothing
-from planc.analysis.expressions.loop_resolver import comprehension
-from planc.analysis.expressions.method_resolver import method_call
 from planc.analysis.expressions.name_resolution import report_operation
 from planc.analysis.expressions.node_types import NODE_TYPES, aggregated, is_per_node, observed_type
 from planc.analysis.expressions.operator_type_rules import (
@@ -18,10 +13,7 @@ from planc.analysis.expressions.operator_type_rules import (
 )
 from planc.analysis.expressions.port_checks import check_published_port
 from planc.analysis.expressions.resolver_base import ResolverBase
-from planc.analysis.expressions.schema_file_loader import schema_file
 from planc.analysis.expressions.type_compatibility import COMPUTABLE, describe_type, fits
-from planc.analysis.names.name_hints import OTHER_FORMS, write_instead
-from planc.analysis.names.named_arguments import by_position, with_gaps_as_none
 from planc.analysis.names.scenario_dependencies import OTHERS
 from planc.analysis.names.scope import Scope
 from planc.diagnostics import Severity
@@ -31,6 +23,12 @@ from planc.syntax import nodes as n
 from planc.syntax.traversal import with_fields
 from planc.vocabulary import FUNCTIONS
 from planc.vocabulary.functions import COOKIE, SCHEMA_FILE, FunctionDefinition
+lazy from planc.analysis.expressions.comparison_type_checks import report_nothing
+lazy from planc.analysis.expressions.loop_resolver import comprehension
+lazy from planc.analysis.expressions.method_resolver import method_call
+lazy from planc.analysis.expressions.schema_file_loader import schema_file
+lazy from planc.analysis.names.name_hints import OTHER_FORMS, write_instead
+lazy from planc.analysis.names.named_arguments import by_position, with_gaps_as_none
 
 _REQUIRED_ROLES = {
     "leader": ("leader",),

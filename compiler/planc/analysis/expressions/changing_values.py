@@ -4,8 +4,6 @@ A name is a value, taken when its line runs. In a few places, one value would ma
 or a fault milder than the plan can have meant, so the name is refused there.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

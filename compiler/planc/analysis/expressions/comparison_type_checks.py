@@ -5,8 +5,6 @@ number, and an operation without `returns` has no value. Comparing such a value 
 type would give a condition that is true or false by accident.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.expressions.resolver_base import ResolverBase
 from planc.analysis.expressions.type_compatibility import describe_type, fits

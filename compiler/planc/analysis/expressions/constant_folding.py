@@ -1,7 +1,5 @@
 """Exact conversion of quantities to SI units, and constant folding."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from typing import Any

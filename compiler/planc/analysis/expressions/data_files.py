@@ -1,7 +1,5 @@
 """Lookup of the data files that the compiler embeds in a module, and models of their values."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any

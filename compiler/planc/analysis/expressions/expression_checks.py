@@ -1,7 +1,5 @@
 """Checks that an expression has the required type, is in range or is a compile-time constant."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 
 from planc import model as m

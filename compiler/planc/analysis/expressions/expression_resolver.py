@@ -1,7 +1,5 @@
 """Resolver and type checker for expressions."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expressions import (
@@ -10,8 +8,6 @@ from planc.analysis.expressions import (
     operator_type_rules,
 )
 from planc.analysis.expressions.builtin_function_resolver import FunctionResolver
-from planc.analysis.expressions.loop_resolver import comprehension
-from planc.analysis.expressions.method_resolver import slice_of
 from planc.analysis.expressions.node_types import NODE_TYPES, list_type
 from planc.analysis.expressions.resolver_base import ResolverBase
 from planc.analysis.expressions.type_compatibility import describe_type, fits
@@ -26,6 +22,11 @@ from planc.vocabulary import UNITS
 from planc_vocabulary.measures import WORD_MEASURES
 from planc_vocabulary.phrases import shorten
 from planc_vocabulary.units import to_si
+lazy from planc.analysis.calls.call_resolver import CallResolver
+lazy from planc.analysis.expressions.known_values import folded
+lazy from planc.analysis.expressions.loop_resolver import comprehension
+lazy from planc.analysis.expressions.measure_resolver import measure
+lazy from planc.analysis.expressions.method_resolver import slice_of
 
 PEER_WORDS = ("name", "ip", "ip6", "index", "zone")
 """The fields of each node that `{peers "..."}` can use, in addition to its ports."""
@@ -105,26 +106,16 @@ class ExpressionResolver(ResolverBase):
             case n.Conditional():
                 return operator_type_rules.conditional(self, node, scope)
             case n.Measure():
-                from planc.analysis.expressions.measure_resolver import (
-                    measure,  # Many plans have none.
-                )
-
                 return measure(self, node, scope)
         return self.functions.target(node, scope)
 
     def folded(self, value: m.Expression) -> m.Expression:
         if constant_folding.known(value):
             return value
-        from planc.analysis.expressions.known_values import folded
-
         return folded(self.names, value)
 
     def python(self, node: n.PythonCall, scope: Scope) -> m.Expression:
         """Resolve a call of user code, which only a statement can wait for."""
-        from planc.analysis.calls.call_resolver import (
-            CallResolver,  # It resolves expressions in turn.
-        )
-
         if not any(each.statements for each in scope.chain()):
             message = "`python` can give a value only to a statement of a scenario or of `steps`"
             help = "compute the value there, and pass it to the operation as an argument"

@@ -1,7 +1,5 @@
 """The values that the compiler can compute, so that its checks treat them as literals."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expressions import constant_folding

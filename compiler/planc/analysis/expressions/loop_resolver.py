@@ -1,7 +1,5 @@
 """Semantic analysis of comprehensions, and of the names and the values of any `for`."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.node_types import list_type

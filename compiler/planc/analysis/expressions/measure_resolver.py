@@ -1,7 +1,5 @@
 """Resolution of measures, such as `p99 latency of write on n1 after 5s`, and of windows."""
 
-from __future__ import annotations
-
 import re
 
 from planc import model as m

@@ -1,7 +1,5 @@
 """Name resolution and type checking of `x.y`: a library member, a cluster's node or a field."""
 
-from __future__ import annotations
-
 from itertools import chain
 
 from planc import model as m
@@ -11,7 +9,6 @@ from planc.analysis.expressions.name_resolution import is_another_node, name_spa
 from planc.analysis.expressions.node_types import NODE_TYPES, is_per_node, observed_type
 from planc.analysis.expressions.resolver_base import ResolverBase
 from planc.analysis.expressions.type_compatibility import describe_type
-from planc.analysis.names.name_hints import write_instead
 from planc.analysis.names.scope import Scope
 from planc.syntax import nodes as n
 from planc.syntax.traversal import written_name
@@ -20,6 +17,7 @@ from planc_vocabulary.phrases import available_names
 from planc_vocabulary.port_selection import ADDRESS_FIELDS
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 from planc_vocabulary.spellings import PREFERRED, Place
+lazy from planc.analysis.names.name_hints import write_instead
 
 FETCHED_FIELDS = ("ready", "cpu", "memory", "open_files", "connections", "children")
 """The facts for which planc asks the node. Each is read by the function of its name."""

@@ -1,7 +1,5 @@
 """Type checking of slices, and of the methods of strings, lists and records."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.expressions.name_resolution import name_span
 from planc.analysis.expressions.resolver_base import ResolverBase

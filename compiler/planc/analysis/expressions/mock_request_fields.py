@@ -1,12 +1,10 @@
 """Checks of the fields that a plan reads from the requests that a mock has received."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expressions.name_resolution import name_span
-from planc.analysis.names.name_hints import write_instead
 from planc.syntax import nodes as n
+lazy from planc.analysis.names.name_hints import write_instead
 
 _PLAIN_FIELDS = ("method", "path", "query", "text", "at", "code", "status", "outcome", "latency")
 _FIELDS = (*_PLAIN_FIELDS, "headers", "json")

@@ -1,7 +1,5 @@
 """Resolution of names in expressions to local variables, nodes and declarations."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 
@@ -10,7 +8,6 @@ from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.expression_checks import ExpressionChecks
 from planc.analysis.loading.project_loader import Project
-from planc.analysis.names.name_hints import Hint, hint_for_declaration, hint_for_value
 from planc.analysis.names.scope import Scope
 from planc.analysis.names.symbol_tables import OWN_NODES_HELP, STAND_INS, FileSymbols, Symbol
 from planc.diagnostics import Edit, nearest
@@ -20,6 +17,7 @@ from planc.syntax import nodes as n
 from planc.syntax.traversal import written_name
 from planc_vocabulary.limits import CONSTANT_SIZE
 from planc_vocabulary.measures import MEASURES
+lazy from planc.analysis.names.name_hints import Hint, hint_for_declaration, hint_for_value
 
 _NODE_NAME = re.compile(r"n[1-9]\d*")
 _MAX_LIBRARY_SEARCHES = 100

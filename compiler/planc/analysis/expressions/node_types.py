@@ -4,8 +4,6 @@ What is observed of one node is a value, and what is observed of any other set i
 runtime decides in the same way, in `NodeSet.is_one_node`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from planc import model as m

@@ -1,13 +1,10 @@
 """Type rules and constant folding for unary, binary and conditional operators."""
 
-from __future__ import annotations
-
 import re
 from functools import reduce
 
 from planc import model as m
 from planc.analysis.expressions import constant_folding
-from planc.analysis.expressions.comparison_type_checks import comparable
 from planc.analysis.expressions.node_types import PER_NODE_HELP, combined, is_list_of_observations
 from planc.analysis.expressions.resolver_base import ResolverBase
 from planc.analysis.expressions.type_compatibility import (
@@ -21,6 +18,7 @@ from planc.analysis.names.scope import Scope
 from planc.diagnostics import Edit
 from planc.model.changes import is_repeatable
 from planc.syntax import nodes as n
+lazy from planc.analysis.expressions.comparison_type_checks import comparable
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 ARITHMETIC = ("+", "-", "*", "/", "//", "%", "**")

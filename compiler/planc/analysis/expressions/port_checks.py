@@ -1,7 +1,5 @@
 """Check of a port that a plan gives by its number."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.source.span import Span

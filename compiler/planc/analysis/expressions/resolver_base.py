@@ -2,8 +2,6 @@
 cycle.
 """
 
-from __future__ import annotations
-
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expressions.expression_checks import ExpressionChecks
 from planc.analysis.expressions.name_resolution import NameResolver

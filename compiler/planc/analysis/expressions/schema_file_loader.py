@@ -3,8 +3,6 @@
 The schema is embedded in the generated module, so a change to the file is a change to the plan.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping
@@ -12,6 +10,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any, cast, get_args
 from urllib.parse import quote, unquote
+
+lazy import yaml
 
 from planc import model as m
 from planc.analysis.expressions.data_files import NotJson, find_data_file, literal_of
@@ -106,8 +106,6 @@ def _schema_hint(name: str, document: Mapping[str, Any]) -> str:
 
 
 def _document(path: Path) -> Any:
-    import yaml
-
     try:
         key = path.suffix, path.read_bytes()
         if key not in _documents:
@@ -127,8 +125,6 @@ def _document(path: Path) -> Any:
 
 
 def parse_yaml(text: str) -> Any:
-    import yaml
-
     class Loader(yaml.SafeLoader):
         """Reads YAML as OpenAPI requires: `NO` and `2024-01-01` are strings, 1e3 is a number."""
 

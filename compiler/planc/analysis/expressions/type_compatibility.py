@@ -4,8 +4,6 @@ Declarations have types in addition to those of the vocabulary. A cluster is als
 mock or a client is compatible only with its own type. `any` is compatible with every type.
 """
 
-from __future__ import annotations
-
 from planc.syntax import nodes as n
 from planc_vocabulary.phrases import backquoted, join_words
 

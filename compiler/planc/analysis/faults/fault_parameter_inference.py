@@ -4,8 +4,6 @@ A parameter has no declared type. It must be nodes if the fault crashes it, and 
 fault uses it as one. A parameter with no such use accepts any type.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

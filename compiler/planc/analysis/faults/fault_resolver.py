@@ -1,16 +1,9 @@
 """Semantic analysis of the statements that inject built-in or user-declared faults."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.expressions import constant_folding
-from planc.analysis.expressions.changing_values import taken_parameters
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.expressions.type_compatibility import fits
-from planc.analysis.faults.fault_parameter_inference import accepts_mock, parameter_types
-from planc.analysis.faults.trigger_checks import trigger_problem
-from planc.analysis.faults.upgrade_resolver import upgrade
-from planc.analysis.names.named_arguments import by_position, value_of
 from planc.analysis.names.scenario_dependencies import has_sides
 from planc.analysis.names.scope import Scope
 from planc.analysis.statements.statement_placement_rules import StatementContext
@@ -29,6 +22,14 @@ from planc_vocabulary.faults import (
     VERSION_CHANGES,
     affects_mocks,
 )
+lazy from planc.analysis.expressions.changing_values import taken_parameters
+lazy from planc.analysis.faults.fault_parameter_inference import accepts_mock, parameter_types
+lazy from planc.analysis.faults.trigger_checks import trigger_problem
+lazy from planc.analysis.faults.upgrade_resolver import upgrade
+lazy from planc.analysis.names.named_arguments import by_position, value_of
+lazy from planc.syntax.expected_tokens import line_keywords
+lazy from planc.syntax.unknown_keyword_errors import wrong_first_word
+lazy from planc_vocabulary.disk_outcomes import list_outcomes, parse_outcome
 
 FOR_GOOD = "good"
 """`for good` makes a fault outlast its block, unless the plan has a duration named `good`."""
@@ -192,8 +193,6 @@ class FaultResolver:
 
     def outcome(self, node: n.Expr, definition: FaultDefinition, scope: Scope) -> m.Expression:
         """Resolve the outcome of a disk fault. The runtime checks one that is not constant."""
-        from planc_vocabulary.disk_outcomes import list_outcomes, parse_outcome
-
         resolved = self.resolver.text(node, scope, "the outcome")
         text = constant_folding.value_of(resolved) if constant_folding.known(resolved) else None
         if isinstance(text, str) and parse_outcome(definition.kind, text) is None:
@@ -473,10 +472,6 @@ def _mistaken_keyword(node: n.FaultCall, scope: Scope) -> Diagnostic | None:
         return None
     if file.find(word.id) or nearest(word.id, file.of_kind("fault")):
         return None
-    # Imported late, because a correct plan needs no tables of errors.
-    from planc.syntax.expected_tokens import line_keywords
-    from planc.syntax.unknown_keyword_errors import wrong_first_word
-
     return wrong_first_word("scenario", word.span, word.id, sorted(line_keywords("scenario")))
 
 

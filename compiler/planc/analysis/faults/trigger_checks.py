@@ -1,7 +1,5 @@
 """Checks of the I/O step that triggers a fault: `before it sends "XADD" to redis`."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.expressions import constant_folding
 from planc.model.fault_targets import is_clients

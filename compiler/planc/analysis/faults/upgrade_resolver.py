@@ -1,7 +1,5 @@
 """Semantic analysis of the statements `upgrade` and `roll back`."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.names.scope import Scope

@@ -4,8 +4,6 @@ Plans are compiled on hosts that do not trust their authors. A path therefore mu
 project, whether it is absolute, contains `..`, or follows a symbolic link.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

@@ -1,7 +1,5 @@
 """Loader that parses the plan files of a project and follows their `use` imports."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -12,8 +10,8 @@ from planc.analysis.loading.used_stack import ReadData, UsedStack
 from planc.cache import Inputs
 from planc.diagnostics import Diagnostic
 from planc.syntax import nodes as n
-from planc_host import optional_parts
 from planc_vocabulary.limits import USE_CHAIN
+lazy from planc.analysis.compose.stack_loader import load_used_stack
 
 Read = Callable[[str], tuple[n.File, list[Diagnostic]]]
 """A function that parses the file at a path relative to the project root."""
@@ -99,9 +97,7 @@ class Project:
             if isinstance(node, n.Use):
                 self._use(file, node, seen)
             elif isinstance(node, n.UseStack):
-                used: UsedStack = optional_parts.load_stack(
-                    self.root, path, node, self.data, self.problems
-                )
+                used = load_used_stack(self.root, path, node, self.data, self.problems)
                 file.stacks.append(used)
                 file.tried |= used.tried
         self._open.pop()

@@ -1,7 +1,5 @@
 """Discovery of the project files that a `.proto` file imports."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 

@@ -1,18 +1,14 @@
 """Check that the Python modules named in a plan exist, without importing them."""
 
-from __future__ import annotations
-
 import posixpath
 from pathlib import Path
-from typing import TYPE_CHECKING
+lazy import tomllib
 
 from planc.diagnostics import Severity, nearest
 from planc.source.span import Span
 from planc_host import bundled_libraries
 from planc_host.program_lookup import find_module, import_advice, install_module
-
-if TYPE_CHECKING:
-    from planc.analysis.loading.project_loader import Project, SourceTree
+lazy from planc.analysis.loading.project_loader import Project, SourceTree
 
 _MODULE_SUFFIXES = (".py", "/__init__.py")
 
@@ -80,8 +76,6 @@ class PythonModules:
 
 def pythonpath(root: Path) -> list[Path]:
     """Return the directories that pytest's `pythonpath` in pyproject.toml adds."""
-    import tomllib
-
     try:
         text = (root / "pyproject.toml").read_text("utf-8")
         options = tomllib.loads(text)["tool"]["pytest"]["ini_options"]["pythonpath"]

@@ -1,17 +1,12 @@
 """Search for the parameters that a plan's Python code reads, without importing it."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc.analysis.loading.python_module_checks import pythonpath
 from planc_host import bundled_libraries
-
-if TYPE_CHECKING:
-    from planc.analysis.loading.project_loader import SourceTree
+lazy from planc.analysis.loading.project_loader import SourceTree
 
 _NAMES = ("params", "_params")
 

@@ -1,7 +1,5 @@
 """A Compose stack that a plan uses, as the analysis outside `compose` knows it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

@@ -4,8 +4,6 @@ A reader cannot tell which is meant, so it is an error. The help says which one 
 taken, so that a renaming keeps the meaning.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc import model as m

@@ -4,8 +4,6 @@ The grammar reads `expect availability >= 99%` as a measure even if a variable h
 `expect latency < 1s` as a variable. A reader cannot tell which is meant, so both are errors.
 """
 
-from __future__ import annotations
-
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.names.scope import Scope
 from planc.source.span import Span

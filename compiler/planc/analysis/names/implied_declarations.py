@@ -4,8 +4,6 @@ An implied declaration is the syntax that a user would write, so the usual resol
 The choices read only syntax, because the model of a service can depend on that of its client.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Hints for an unknown name that exists in another place: in a record, a block or a library."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Matching of a call's arguments to its parameters, by position or as in `priority = 10`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc.analysis.diagnostic_sink import DiagnosticSink

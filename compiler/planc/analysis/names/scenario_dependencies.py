@@ -1,7 +1,5 @@
 """Dependency analysis: the clusters, mocks and declarations that a scenario needs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from planc import model as m

@@ -6,8 +6,6 @@ with a syntax error is `incomplete`. Unknown names are not reported there, becau
 may declare them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Literal
@@ -16,7 +14,7 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc import model as m
     from planc.analysis.names.symbol_tables import FileSymbols
 

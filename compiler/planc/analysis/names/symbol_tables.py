@@ -4,8 +4,6 @@ Declarations may appear in any order, so a symbol is resolved on first use. `Sym
 the declaration once and detects cycles.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cached_property

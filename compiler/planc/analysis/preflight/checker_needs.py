@@ -3,8 +3,6 @@
 Without them, the run would be inconclusive. It can still run, so these findings are warnings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from planc import model as m
@@ -13,6 +11,7 @@ from planc.analysis.names.operation_meaning import meaning_of
 from planc.diagnostics import Severity
 from planc_vocabulary.operation_verbs import PERSISTENT_VERBS, VERBS
 from planc_vocabulary.parameter_roles import CERTAIN_KEYS
+lazy from planc.analysis.preflight.read_back_advice import read_back_advice
 
 _DURABILITY = "no-lost-writes"
 _ADDS, _MESSAGES = (
@@ -116,8 +115,6 @@ def _undecided_durability(
     plan: m.Plan, loads: Sequence[m.Workload], sent: Sequence[tuple[m.Client, m.Operation]]
 ) -> tuple[str, str] | None:
     """Return why no write can be read back, and what to write instead."""
-    from planc.analysis.preflight.read_back_advice import read_back_advice
-
     workloads = [each for each in plan.declarations if isinstance(each, m.Workload)]
     clients = {client.key: client for client, _ in sent}
     for load in loads:

@@ -1,7 +1,5 @@
 """Traversal that applies the rules for conditions to a scenario or a declaration."""
 
-from __future__ import annotations
-
 from collections import ChainMap
 from collections.abc import Callable, Iterator, MutableMapping
 from dataclasses import replace

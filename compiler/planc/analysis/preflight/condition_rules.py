@@ -4,8 +4,6 @@ What is invalid in every run, or cannot depend on the system, is an error. What 
 a plan may intend is a warning.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@
 refused if the node is down in every run. Where that depends on the run, it gets a warning.
 """
 
-from __future__ import annotations
-
 from collections import ChainMap
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager

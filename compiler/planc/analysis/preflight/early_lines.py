@@ -4,18 +4,16 @@ A line without `at` starts with its block. Below `at 1s crash n1`, it reads as i
 crash, but it tests the system before the crash.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from itertools import takewhile
 
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
-from planc.analysis.preflight import line_moves
 from planc.diagnostics import Edit
 from planc.model.timeline import Constants, Timed, flattened, timed_statements
 from planc.source.file import SourceFile
+lazy from planc.analysis.preflight import line_moves
 
 _Line = Timed[Constants]
 _SEQUENCES = (m.For, m.RepeatTimes, m.RepeatUntil, m.When, m.Pick, m.Together, m.FaultUse, m.Within)

@@ -2,8 +2,6 @@
 possible.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from planc import model as m

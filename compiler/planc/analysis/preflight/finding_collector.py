@@ -2,8 +2,6 @@
 certainty.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from enum import IntEnum

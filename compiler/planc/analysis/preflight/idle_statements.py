@@ -1,7 +1,5 @@
 """Diagnostics for statements that cannot do what they say in the place where they stand."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import cache
 

@@ -1,7 +1,5 @@
 """Edits that move adjacent lines of a `run` or an `over`, together with their comments."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from textwrap import dedent, indent

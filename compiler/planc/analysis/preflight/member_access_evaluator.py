@@ -1,7 +1,5 @@
 """Static evaluation of `x.field` and `x[index]` on records, lists and sets of nodes."""
 
-from __future__ import annotations
-
 from planc.analysis.expressions.member_access_resolver import FETCHED_FIELDS, NODE_FIELDS
 from planc.analysis.preflight.finding_collector import Findings
 from planc.analysis.preflight.node_selector_evaluator import require_nodes, require_status

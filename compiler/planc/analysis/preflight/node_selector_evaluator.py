@@ -1,7 +1,5 @@
 """Static evaluation of node selectors such as `leader(C)` and `any 2 of T`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from planc import model as m

@@ -2,8 +2,6 @@
 a port or hook.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 

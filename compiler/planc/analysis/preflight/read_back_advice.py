@@ -1,7 +1,5 @@
 """The lines that check the durability of a client's writes if the server assigns their keys."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc import model as m

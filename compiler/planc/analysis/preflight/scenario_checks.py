@@ -1,7 +1,5 @@
 """Driver of the static checks that predict run-time failures in each test case of a plan."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Sequence
 from functools import cache

@@ -1,7 +1,5 @@
 """The error for a `together` around one loop, and its fix, which starts the rounds at once."""
 
-from __future__ import annotations
-
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.diagnostics import Edit
 from planc.syntax import nodes as n

@@ -2,8 +2,6 @@
 values.
 """
 
-from __future__ import annotations
-
 from collections import ChainMap
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Types and operations for the values that the partial evaluator computes at compile time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, MutableMapping
 from dataclasses import dataclass
 from typing import Any

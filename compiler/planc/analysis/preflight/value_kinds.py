@@ -4,8 +4,6 @@ To the type checker, a range of numbers is a number, and everything that the sys
 `any`. The checks of conditions need to tell these apart, also through variables.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 

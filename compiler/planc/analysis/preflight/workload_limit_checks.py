@@ -2,8 +2,6 @@
 limits.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.preflight.evaluator import Evaluator
 from planc.analysis.preflight.static_values import Names, lowest, number

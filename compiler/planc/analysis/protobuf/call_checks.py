@@ -1,7 +1,5 @@
 """Check of a gRPC call against the descriptors of its `.proto` file."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.loading.file_path_resolver import PathError
@@ -9,11 +7,12 @@ from planc.analysis.loading.file_path_resolver import resolve as resolve_path
 from planc.analysis.protobuf import embedding, loader
 from planc.analysis.protobuf.loader import ProtoFiles
 from planc.analysis.protobuf.message_checks import check_request
-from planc.analysis.protocols.grpc import FieldPath
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_formats.grpc import schema
 from planc_vocabulary.grpc_statuses import HEALTH_CHECK
+
+FieldPath = tuple[str | None, ...]
 
 
 def checked_descriptors(

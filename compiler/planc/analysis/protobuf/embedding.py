@@ -4,8 +4,6 @@ A generated module therefore runs without the `.proto` files. It changes only wh
 the plan uses has changed, and not with comments, other methods or options for code generators.
 """
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterable
 from typing import Any

@@ -4,8 +4,6 @@ protoc sees only copies of files that the path resolver has accepted, so that an
 the project.
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

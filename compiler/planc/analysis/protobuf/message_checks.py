@@ -1,7 +1,5 @@
 """Check of the messages that a plan writes for a gRPC method against their descriptors."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc_formats.grpc import messages, schema

@@ -5,8 +5,6 @@ Each module has the name of its row in `planc_vocabulary.protocols` and implemen
 `base.ProtocolModule`. Modules are found by that name, so a new one needs no registration.
 """
 
-from __future__ import annotations
-
 from importlib import import_module
 from typing import cast
 

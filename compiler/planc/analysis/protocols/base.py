@@ -1,7 +1,5 @@
 """Interface and shared helpers of the modules that analyse client requests for each protocol."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 

@@ -5,8 +5,6 @@ schema is the method's descriptors or, for server reflection, the response field
 reads.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 
@@ -20,11 +18,12 @@ from planc.analysis.protocols.base import ParameterPositions, RequestContext, pa
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
-from planc_host import optional_parts, program_lookup
+from planc_host import program_lookup
 from planc_vocabulary.grpc_statuses import HEALTH, HEALTH_CHECK
 from planc_vocabulary.protocols import PROTOCOLS
+lazy from planc.analysis.protobuf import embedding
+lazy from planc.analysis.protobuf.call_checks import FieldPath, checked_descriptors
 
-FieldPath = tuple[str | None, ...]
 _MODULES = ("h2", "grpc_tools")
 _METADATA_NAME = re.compile(r":authority|(?!grpc-)[0-9a-z_.-]+", re.IGNORECASE)
 
@@ -43,7 +42,7 @@ def may_stream(request: m.ProtocolRequest) -> bool:
     schema = request.arguments[-1]
     if not isinstance(schema, m.Constant) or not schema.value:
         return True
-    return bool(optional_parts.is_grpc_stream(str(schema.value)))
+    return embedding.is_streaming(str(schema.value))
 
 
 def response_scope(scope: Scope) -> FieldScope:
@@ -78,7 +77,7 @@ def resolve_call(
         resolver.problems.report("unknown-grpc-method", span, text, help="write `SERVICE.METHOD`")
     elif (file is not None or name == HEALTH) and _has_extra(resolver, span):
         name = HEALTH_CHECK if name == HEALTH else name
-        descriptors = optional_parts.grpc_descriptors(resolver, node, name, file, message, paths)
+        descriptors = checked_descriptors(resolver, node, name, file, message, paths)
         if descriptors is not None:
             schema = m.Constant(span=span, type="text", value=descriptors)
     until = None

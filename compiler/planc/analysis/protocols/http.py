@@ -2,8 +2,6 @@
 "/kv/{k}"`.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.protocols.base import ParameterPositions, RequestContext, parameters_in

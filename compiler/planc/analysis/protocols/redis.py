@@ -2,8 +2,6 @@
 ["GET", k]`.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.protocols.base import (
     ParameterPositions,

@@ -1,7 +1,5 @@
 """Semantic analysis of the queries and transactions that a plan declares for a SQL client."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

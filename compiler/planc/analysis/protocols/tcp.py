@@ -2,8 +2,6 @@
 "GET {k}"`.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls.call_resolver import with_words
 from planc.analysis.expressions.operator_type_rules import condition

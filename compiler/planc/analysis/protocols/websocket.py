@@ -1,7 +1,5 @@
 """Semantic analysis of WebSocket operations: `SEND "/path"` and `LISTEN "/path"`."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.protocols.base import RequestContext

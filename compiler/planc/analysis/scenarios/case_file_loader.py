@@ -4,8 +4,6 @@ The rows become constants of the generated module, so no cell is ever parsed as 
 Their spans are that of the path, because diagnostics and suppressions belong to plan files.
 """
 
-from __future__ import annotations
-
 import json
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Semantic analysis of a scenario's cluster that only sets parameters of the plan's cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from planc import model as m
@@ -10,9 +8,9 @@ from planc.analysis.names.scenario_dependencies import dependencies_of
 from planc.analysis.names.scope import Scope
 from planc.analysis.names.symbol_tables import FileSymbols, Symbol
 from planc.analysis.services.cluster_resolver import settings
-from planc.analysis.services.extension_resolver import reference_to
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
+lazy from planc.analysis.services.extension_resolver import reference_to
 
 
 def original_of(node: n.Cluster, file: FileSymbols) -> Symbol | None:

@@ -1,7 +1,5 @@
 """The diagnostic for a cluster that may be a worker, and that planc cannot start by itself."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from planc import model as m

@@ -1,7 +1,5 @@
 """Semantic analysis of a scenario's own lines, which alone can be titled parts or a clean-up."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.names.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock

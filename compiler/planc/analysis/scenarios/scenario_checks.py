@@ -2,8 +2,6 @@
 uses are valid.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from planc import model as m

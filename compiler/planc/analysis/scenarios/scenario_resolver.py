@@ -1,7 +1,5 @@
 """Semantic analysis of `scenario` declarations: their parameter tables, settings and statements."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
@@ -9,7 +7,6 @@ from functools import partial
 from planc import model as m
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
-from planc.analysis.expressions.loop_resolver import check_unpacking, element_type, loop_names
 from planc.analysis.names.implied_declarations import check_own_clusters
 from planc.analysis.names.scenario_dependencies import bare_nodes, mentioned_clusters
 from planc.analysis.names.scope import Local, Means, Scope
@@ -18,14 +15,21 @@ from planc.analysis.scenarios.changed_clusters import changed_cluster, original_
 from planc.analysis.scenarios.scenario_body_resolver import scenario_body, titled_parts
 from planc.analysis.scenarios.scenario_checks import NOT_STEPS, check_scenario
 from planc.analysis.services.cluster_resolver import cluster
-from planc.analysis.services.mock_resolver import own_mock
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.statements.known_bug_resolver import reason_of
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS
-from planc.vocabulary.backends.plugins import plugin_backends
 from planc.vocabulary.keywords import SEVERITIES
 from planc_vocabulary.simulator_versions import CURRENT, FIRST, VERSIONS
+lazy from planc.analysis.expressions.loop_resolver import check_unpacking, element_type, loop_names
+lazy from planc.analysis.scenarios.case_file_loader import load_cases
+lazy from planc.analysis.services.mock_resolver import own_mock
+lazy from planc.analysis.workloads.adjustments import (
+    Redirection,
+    case_parameters,
+    declare_in_scenario,
+)
+lazy from planc.vocabulary.backends.plugins import plugin_backends
 
 
 def scenario(
@@ -89,8 +93,6 @@ class _ScenarioResolver:
         ]
         if not lines and not (columns and self.body.every(n.Mock)):
             return {}
-        from planc.analysis.workloads.adjustments import case_parameters, declare_in_scenario
-
         for kind, word in ((n.Client, "client"), (n.Workload, "workload")):
             names = (each.name for each in lines if isinstance(each, kind))
             self.body.unique(names, f"the scenario declares the {word}")
@@ -159,8 +161,6 @@ class _ScenarioResolver:
             body=scenario_body(self.body, steps, self.scope),
         )
         if adjusted:
-            from planc.analysis.workloads.adjustments import Redirection
-
             resolved = Redirection(self.resolver, self.file, adjusted, self.position).of(resolved)
         return check_scenario(self.resolver, self.node, resolved, self.file, self.body)
 
@@ -239,8 +239,6 @@ class _ScenarioResolver:
         return cases
 
     def stored_cases(self, table: n.Cases, path: n.Text) -> m.Cases | None:
-        from planc.analysis.scenarios.case_file_loader import load_cases
-
         cases = load_cases(self.resolver, self.node, table.span, path)
         # A reader of the plan does not see the columns, so none may replace a name that it shows.
         if cases:

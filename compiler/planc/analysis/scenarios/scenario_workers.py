@@ -1,7 +1,5 @@
 """The search for the workers of a scenario's clusters, which no step names."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Semantic analysis of `after ready` blocks, the steps that initialize a cluster once it is up."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

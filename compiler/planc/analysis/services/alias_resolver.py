@@ -1,7 +1,5 @@
 """Semantic analysis of `alias` and `move alias`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Semantic analysis of `cluster` declarations: node counts, node names, parameters and links."""
 
-from __future__ import annotations
-
 from itertools import islice
 
 from planc import model as m

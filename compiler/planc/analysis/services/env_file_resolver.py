@@ -1,13 +1,12 @@
 """Semantic analysis of `env from`. The model holds only paths, because values may be secret."""
 
-from __future__ import annotations
-
 import os
 
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.services.node_file_resolver import built_source, find_source
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
+lazy from planc_formats.env_files import BadEnvFile, assignments, read_text
 
 
 def env_files(
@@ -30,8 +29,6 @@ def _path(resolver: ExpressionResolver, node: n.Expr, is_built: bool) -> str | N
     if path is None or os.path.isdir(root / path):
         path = find_source(resolver, text, node.span)
     if path is not None and os.path.isfile(root / path):
-        from planc_formats.env_files import BadEnvFile, assignments, read_text
-
         try:
             assignments(read_text(root / path))
         except BadEnvFile as error:

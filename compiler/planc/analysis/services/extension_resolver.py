@@ -4,8 +4,6 @@ An extension declares a new version of the cluster and of its service. The new c
 name, and it replaces the older versions in the scenarios of this file and of the files that use it.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Semantic analysis of hooks, which implement faults as commands or requests."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.names.scope import Scope

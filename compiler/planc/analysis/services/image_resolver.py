@@ -2,8 +2,6 @@
 options.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 

@@ -1,7 +1,5 @@
 """Semantic analysis of `mock` declarations, which define fake HTTP servers and their responses."""
 
-from __future__ import annotations
-
 import re
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """Semantic analysis of a service's `file` settings, which define the files created on each node."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

@@ -2,19 +2,14 @@
 test.
 """
 
-from __future__ import annotations
-
 from planc import model as m
-from planc.analysis.calls.call_outcome_resolver import resolve_has, response_scope
 from planc.analysis.calls.call_resolver import CallResolver, with_words
-from planc.analysis.calls.command_resolver import command
 from planc.analysis.expressions.expression_resolver import PEER_WORDS, ExpressionResolver
 from planc.analysis.expressions.node_types import NODE_WORDS
 from planc.analysis.expressions.operator_type_rules import condition
 from planc.analysis.names.hidden_field_checks import FieldScope
 from planc.analysis.names.scope import Local, Scope
 from planc.analysis.names.symbol_tables import Symbol
-from planc.analysis.protocols import grpc
 from planc.analysis.services.after_ready_resolver import after_ready
 from planc.analysis.services.env_file_resolver import env_files
 from planc.analysis.services.hook_resolver import hooks
@@ -27,6 +22,9 @@ from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
 from planc.vocabulary.keywords import SIGNALS
 from planc_vocabulary.protocols import PROTOCOLS
+lazy from planc.analysis.calls.call_outcome_resolver import resolve_has, response_scope
+lazy from planc.analysis.calls.command_resolver import command
+lazy from planc.analysis.protocols import grpc
 
 Pairs = tuple[tuple[str, m.Expression], ...]
 

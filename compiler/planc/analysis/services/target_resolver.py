@@ -1,7 +1,5 @@
 """Semantic analysis of the settings that attach a cluster to pods or to running servers."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

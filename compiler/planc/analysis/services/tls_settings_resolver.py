@@ -1,7 +1,5 @@
 """Resolver for TLS settings: the certificate files of services and the `tls` line of clients."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.names.scope import Local, Scope

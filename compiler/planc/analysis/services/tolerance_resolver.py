@@ -1,7 +1,5 @@
 """Semantic analysis of `tolerates`, which declares the faults that `planc hunt` may inject."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.names.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock

@@ -1,7 +1,5 @@
 """Semantic analysis of invariants across services: `appears` and `agrees with`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from planc import model as m

@@ -2,10 +2,7 @@
 conditions.
 """
 
-from __future__ import annotations
-
 from planc import model as m
-from planc.analysis.calls.call_outcome_resolver import resolve_condition
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.expressions.constant_folding import number_of
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
@@ -14,11 +11,13 @@ from planc.analysis.expressions.operator_type_rules import check_pattern
 from planc.analysis.expressions.type_compatibility import COMPUTABLE, describe_type, fits, unit_help
 from planc.analysis.names.scope import Scope
 from planc.analysis.statements.cross_service_resolver import CrossServiceResolver
-from planc.analysis.workloads.generator_source_resolver import resolve_schema
 from planc.syntax import nodes as n
 from planc.syntax.traversal import with_fields
 from planc.vocabulary import HISTORY_PROPERTIES, MEASURES
 from planc_vocabulary.windowed_properties import WINDOWED_PROPERTIES
+lazy from planc.analysis.calls.call_outcome_resolver import resolve_condition
+lazy from planc.analysis.expressions.measure_resolver import window
+lazy from planc.analysis.workloads.generator_source_resolver import resolve_schema
 
 
 class ExpectationResolver:
@@ -129,8 +128,6 @@ class ExpectationResolver:
         )
 
     def window(self, node: n.Window, scope: Scope) -> m.Window:
-        from planc.analysis.expressions.measure_resolver import window  # Many plans have none.
-
         return window(self.resolver, node, scope)
 
     # --- measures ---------------------------------------------------------------------------------

@@ -1,7 +1,5 @@
 """Semantic analysis of `xfail`, on a scenario or on one check."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.syntax import nodes as n

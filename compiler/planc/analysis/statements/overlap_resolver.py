@@ -1,7 +1,5 @@
 """Semantic analysis of `explore together`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from planc import model as m

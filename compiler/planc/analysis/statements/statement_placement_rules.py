@@ -4,8 +4,6 @@ misplaced one.
 A statement works in any block, unless it has no meaning there. Each message gives that reason.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Literal
 

@@ -1,22 +1,11 @@
 """Semantic analysis of the statements in scenarios and fault declarations."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from planc import model as m
-from planc.analysis.calls.call_outcome_resolver import resolve_condition, response_scope
 from planc.analysis.calls.call_resolver import CallResolver
-from planc.analysis.clients.sql_interleaving_resolver import play
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
-from planc.analysis.expressions.loop_resolver import (
-    check_unpacking,
-    element_type,
-    item_of,
-    loop_names,
-    loop_values,
-)
 from planc.analysis.expressions.operator_type_rules import condition
 from planc.analysis.expressions.type_compatibility import COMPUTABLE, describe_type, fits
 from planc.analysis.faults.fault_resolver import FaultResolver
@@ -24,7 +13,6 @@ from planc.analysis.names.hidden_measure_checks import check_hidden_measure
 from planc.analysis.names.scope import Local, Scope
 from planc.analysis.statements.expectation_resolver import ExpectationResolver
 from planc.analysis.statements.known_bug_resolver import with_mark
-from planc.analysis.statements.overlap_resolver import explore_together
 from planc.analysis.statements.statement_placement_rules import (
     ENDLESS,
     SCENARIO,
@@ -34,11 +22,22 @@ from planc.analysis.statements.statement_placement_rules import (
     timeline_context,
 )
 from planc.analysis.statements.variable_resolver import VariableResolver
-from planc.analysis.workloads.generator_source_resolver import resolve_value_source
 from planc.syntax import nodes as n
-from planc.syntax.fault_loops import is_fault_loop, passes
 from planc.syntax.fault_patterns import as_repetition
 from planc.syntax.traversal import walk
+lazy from planc.analysis.calls.call_outcome_resolver import resolve_condition, response_scope
+lazy from planc.analysis.clients.sql_interleaving_resolver import play
+lazy from planc.analysis.expressions.loop_resolver import (
+    check_unpacking,
+    element_type,
+    item_of,
+    loop_names,
+    loop_values,
+)
+lazy from planc.analysis.statements.overlap_resolver import explore_together
+lazy from planc.analysis.statements.run_settings import adjusted_by_run
+lazy from planc.analysis.workloads.generator_source_resolver import resolve_value_source
+lazy from planc.syntax.fault_loops import is_fault_loop, passes
 
 Body = tuple[m.Statement, ...]
 
@@ -257,8 +256,6 @@ class StatementResolver:
         ]
         found = tuple(workload for workload in workloads if workload)
         if node.settings:
-            from planc.analysis.statements.run_settings import adjusted_by_run
-
             found = tuple(adjusted_by_run(self.resolver, node, each, scope) for each in found)
         length = (
             self.positive_duration(node.duration, scope, "the duration of a run")

@@ -1,7 +1,5 @@
 """Semantic analysis of `let` and `set`, and the rule that no name is replaced silently."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from planc import model as m

@@ -4,8 +4,6 @@ An adjustment is a declaration of its own. It has the lines of the original, apa
 it replaces, and goes through the same resolver.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import partial
 

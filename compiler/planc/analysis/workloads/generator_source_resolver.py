@@ -1,7 +1,5 @@
 """Semantic analysis of the source of property-test inputs: a JSON Schema or a Python generator."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.expressions.constant_folding import known, value_of

@@ -1,17 +1,15 @@
 """Semantic analysis of the `subscribers` of a workload."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.calls.parameter_defaults import check_generated
 from planc.analysis.names.scope import Scope
-from planc.analysis.protocols import grpc
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
 from planc_vocabulary.operation_semantics import VALUES, parse_meaning
 from planc_vocabulary.operation_verbs import PUBLISHING_VERBS
 from planc_vocabulary.protocols import get_protocol
+lazy from planc.analysis.protocols import grpc
 
 
 def subscribers(

@@ -1,7 +1,5 @@
 """Semantic analysis of a `workload` with a test command in place of a client."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls import command_resolver
 from planc.analysis.expressions.node_types import NODE_WORDS

@@ -2,8 +2,6 @@
 target nodes.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.calls.parameter_defaults import check_generated
@@ -13,13 +11,14 @@ from planc.analysis.names.implied_declarations import default_cluster, is_port_a
 from planc.analysis.names.scope import Scope
 from planc.analysis.names.symbol_tables import Symbol
 from planc.analysis.settings_reader import SettingsBlock
-from planc.analysis.workloads.generator_source_resolver import resolve_value_source
 from planc.analysis.workloads.subscriber_resolver import check_writes, is_listening, subscribers
 from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, parse_meaning
 from planc_vocabulary.operation_verbs import LOCAL_READ, STEPS, VERBS, canonical_verb
 from planc_vocabulary.protocols import get_protocol
+lazy from planc.analysis.workloads.generator_source_resolver import resolve_value_source
+lazy from planc.analysis.workloads.suite_resolver import suite
 
 
 def workload(
@@ -46,8 +45,6 @@ class _WorkloadResolver:
         named = self.node.cluster or default_cluster(self.symbol, self.body.setting("client"))
         cluster = self.resolver.names.declared(named, self.scope, "cluster") if named else None
         if self.body.settings("command"):
-            from planc.analysis.workloads.suite_resolver import suite
-
             return suite(self.body, self.symbol, cluster, self.scope)
         for line in self.body.settings("env"):
             message = f"`env` applies to a `command`, but {self.body.what} has none"

@@ -1,7 +1,5 @@
 """`planc init` for a service that starts from a command."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from argparse import Namespace

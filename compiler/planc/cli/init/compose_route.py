@@ -1,7 +1,5 @@
 """`planc init` for a Compose file."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import sys
@@ -16,6 +14,7 @@ from planc.cli.init.learned_plan import IF_EXISTS, conclude, describe, save, sug
 from planc.cli.init.new_files import refuse_to_overwrite
 from planc.cli.init.plan_writer import PlanWriter, announce
 from planc.cli.output.progress import NoticeDisplay
+from planc.cli.place import OPT_IN, Place
 from planc.diagnostics.render import render
 from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
@@ -40,7 +39,7 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
     """`again` is the command that generates the plan from the running stack."""
     root = Path(os.path.abspath(folder))
     project = stack_project(root, *compose_files)
-    place, remedies = (engine_options.Place(), []) if project.errors else _docker(root, given)
+    place, remedies = (Place(), []) if project.errors else _docker(root, given)
     failure = NO_ENGINE if remedies else "of --no-start" * given.no_start
     is_asked = bool(given.har) or given.record is not None
     offer = "" if given.no_start else _obstacle(root, project, remedies)
@@ -86,7 +85,7 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
     for remedy in remedies:
         print(f"before the first run: {remedy}")
     on = "" if project.config.backend == "docker" else " --on docker"
-    suggest_runs(folder, on + f" {engine_options.OPT_IN}" * given.allow_remote_engine)
+    suggest_runs(folder, on + f" {OPT_IN}" * given.allow_remote_engine)
     if offer:
         print(f"\n{offer}; to test your service without containers:")
         print(f"  {command_route.command_line(folder, proposal, given)}")
@@ -126,7 +125,7 @@ def _recording_session(
 def _observe(
     folder: Path,
     project: StackProject,
-    place: engine_options.Place,
+    place: Place,
     given: Namespace,
     session: RecordedPlanSession | None,
 ) -> str:
@@ -147,13 +146,13 @@ def _observe(
     return ""
 
 
-def _docker(root: Path, given: Namespace) -> tuple[engine_options.Place, list[str]]:
+def _docker(root: Path, given: Namespace) -> tuple[Place, list[str]]:
     """Return where containers run, or else the reason why they cannot, with the fix."""
     try:
         place = engine_options.place_of(given, ["docker"])
         here = None if place.is_in_container else HostCapabilities(root).here("docker", ["restart"])
     except UsageError as error:
-        return engine_options.Place(), [f"{error.message}; {error.help}"]
+        return Place(), [f"{error.message}; {error.help}"]
     if here and "restart" in here.missing:
         return place, ["; ".join([here.missing["restart"], *here.remedies])]
     return place, []

@@ -1,7 +1,5 @@
 """The steps of `planc init` that a Compose stack and a start command share."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Writer of the files of `planc init`, and of its advice on what comes next."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections.abc import Mapping, Sequence
@@ -9,6 +7,7 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 
 from planc.errors import UsageError
+lazy from planc.project.project import Project, write_modules
 
 
 def write_all(folder: Path, files: Mapping[str, bytes], help: str) -> None:
@@ -36,8 +35,6 @@ def write_all(folder: Path, files: Mapping[str, bytes], help: str) -> None:
 
 def compile_new_plan(plan: Path) -> None:
     """Write the plan's modules, without which CI rejects the project. `planc run` shows errors."""
-    from planc.project.project import Project, write_modules
-
     with suppress(UsageError):
         result = Project.of([str(plan)]).generate([str(plan)])
         if not result.has_errors:

@@ -1,7 +1,5 @@
 """The plans of `planc init`: that of the recording, and then a load if one is needed or wanted."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace

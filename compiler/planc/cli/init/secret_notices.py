@@ -1,7 +1,5 @@
 """The last step of `planc init`: it keeps the secrets outside the project, and says so."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from pathlib import Path

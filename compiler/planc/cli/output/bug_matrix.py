@@ -2,18 +2,15 @@
 bugs.
 """
 
-from __future__ import annotations
-
 from itertools import groupby
-from typing import TYPE_CHECKING
+
+lazy from rich.console import Console
+lazy from rich.table import Table
+lazy from rich.text import Text
 
 from planc.cli.output.verdicts import STYLE
 from planc.execution.runner.violation_classification import Violation
 from planc.mutate.planted.matrix import Cell, Matrix, proven_by
-
-if TYPE_CHECKING:
-    from rich.console import Console
-    from rich.text import Text
 
 SIGN = {
     Cell.CAUGHT: ("✓", "green"),
@@ -61,9 +58,6 @@ def show_rows(console: Console, matrix: Matrix) -> None:
 
 def show_table(console: Console, matrix: Matrix) -> None:
     """Print the matrix. If the names of the bugs do not fit, number them and add a legend."""
-    from rich.table import Table
-    from rich.text import Text
-
     names_fit = sum(max(len(bug), 8) + 2 for bug in matrix.bugs) <= console.width - TITLE_WIDTH
     headers = list(matrix.bugs) if names_fit else [str(n + 1) for n in range(len(matrix.bugs))]
     table = Table(box=None, pad_edge=False, header_style="bold", show_edge=False)
@@ -94,8 +88,6 @@ def show_table(console: Console, matrix: Matrix) -> None:
 
 def show_list(console: Console, matrix: Matrix) -> None:
     """Print each scenario with its own bugs, for a terminal that is too narrow for the matrix."""
-    from rich.text import Text
-
     for plan, rows in groupby((r for r in matrix.rows if not r.skipped), lambda r: r.plan):
         console.print(Text(plan, "bold"))
         for row in rows:
@@ -106,8 +98,6 @@ def show_list(console: Console, matrix: Matrix) -> None:
 
 
 def sign(cell: Cell, in_words: bool) -> Text:
-    from rich.text import Text
-
     mark, style = SIGN[cell]
     label = cell.upper() if cell is Cell.MISSED else cell.value
     return Text((label or mark) if in_words else mark, style)
@@ -115,9 +105,6 @@ def sign(cell: Cell, in_words: bool) -> Text:
 
 def show_violations(console: Console, matrix: Matrix) -> None:
     """Print the line of the plan that caught each bug, truncated to the terminal's width."""
-    from rich.table import Table
-    from rich.text import Text
-
     caught = [(row, bug, catches) for row in matrix.rows for bug in row.claims
               if (catches := row.caught_by(bug))]  # fmt: skip
     if not caught:

@@ -1,7 +1,5 @@
 """Terminal output that explains why `--changed-since` selected or omitted each scenario."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

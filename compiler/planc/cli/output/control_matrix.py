@@ -2,14 +2,10 @@
 deliberately injected defect.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+lazy from rich.console import Console
+lazy from rich.text import Text
 
 from planc.mutate.controls.results import Pair, Result, Results, ScenarioControls
-
-if TYPE_CHECKING:
-    from rich.console import Console
 
 _STYLES = {
     Result.DETECTED: "green",
@@ -44,8 +40,6 @@ def show(console: Console, results: Results) -> None:
 
 
 def _show_scenario(console: Console, scenario: ScenarioControls, width: int) -> None:
-    from rich.text import Text
-
     console.print()
     health = "" if scenario.healthy == "passed" else f"  ({scenario.healthy})"
     _print(console, f"{scenario.line}  {scenario.title}{health}", "bold")
@@ -70,6 +64,4 @@ def _show_finding(console: Console, pair: Pair) -> None:
 
 
 def _print(console: Console, text: str, style: str = "") -> None:
-    from rich.text import Text
-
     console.print(Text(text, style), soft_wrap=True)

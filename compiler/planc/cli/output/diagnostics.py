@@ -2,21 +2,18 @@
 format.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc.cli.console import colored, print_formatted
 from planc.project.project import Compiled, Project, compiled_plans, write_modules
-
-if TYPE_CHECKING:
-    from planc.diagnostics import Diagnostic
-    from planc.pipeline import Result
-    from planc.source import Span
-    from planc.tools.diff import Snapshot
+lazy from planc.cli.arguments import DOCUMENT_FORMATS
+lazy from planc.diagnostics import Diagnostic, Diagnostics
+lazy from planc.diagnostics.render import render
+lazy from planc.pipeline import Result
+lazy from planc.source import Span, load
+lazy from planc.tools.diff import Snapshot
 
 
 def compile_plans(
@@ -37,14 +34,8 @@ def compile_plans(
 
 
 def show_diagnostics(result: Result, output_format: str, verb: str = "check") -> None:
-    from planc.cli.arguments import DOCUMENT_FORMATS
-
     if result.clean and output_format not in DOCUMENT_FORMATS:
         return
-    from planc.diagnostics import Diagnostics
-    from planc.diagnostics.render import render
-    from planc.source import load
-
     diagnostics = Diagnostics(result.diagnostics)
     if not diagnostics and output_format not in DOCUMENT_FORMATS:
         return
@@ -60,9 +51,6 @@ def resolve_plans(project: Project, paths: Sequence[str]) -> Snapshot | None:
     snapshot = project.snapshot(paths)
     if not snapshot.broken:
         return snapshot
-    from planc.diagnostics import Diagnostics
-    from planc.diagnostics.render import render
-
     errors = Diagnostics(each for of_plan in snapshot.broken.values() for each in of_plan)
     print(render(errors, snapshot.sources, color=colored(sys.stderr)), end="", file=sys.stderr)
     return None

@@ -3,8 +3,6 @@
 A CI log is read from its end, where the paths of the reports would otherwise hide the cause.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from pathlib import Path

@@ -1,13 +1,9 @@
 """Terminal table that shows which quality gates a run passed or failed."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+lazy from rich.console import Console
+lazy from rich.text import Text
 
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict
-
-if TYPE_CHECKING:
-    from rich.console import Console
 
 _STYLES = {
     GateVerdict.PASSED: "green",
@@ -18,8 +14,6 @@ _MAX_DETAILS = 8
 
 
 def show_gates(console: Console, results: GateResults, *, verbose: bool = False) -> None:
-    from rich.text import Text
-
     if not results.gates:
         return
     console.print()

@@ -1,7 +1,5 @@
 """Terminal progress display for `planc hunt`, the randomized search for failing fault schedules."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """Terminal output of `planc run --on kubernetes --dry-run`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from pathlib import Path

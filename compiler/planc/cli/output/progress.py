@@ -1,26 +1,22 @@
 """The progress display of a run: live lines on a terminal, and appended lines elsewhere."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import sys
 import textwrap
 import time
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING
+
+lazy from rich.console import Group
+lazy from rich.live import Live
+lazy from rich.text import Text
 
 from planc.cli.console import colored
 from planc.execution.runner.pytest_supervisor import RunObserver, SilentObserver
 from planc.execution.runner.result import RunningScenario, RunProgress
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.progress_messages import Phase, ScenarioResult
-
-if TYPE_CHECKING:
-    from rich.live import Live
-    from rich.text import Text
-
-    from planc.cli.output.transcript import Transcript
+lazy from planc.cli.output.transcript import Transcript
 
 MAX_RUNNING = 8
 """The maximum number of running scenarios that are listed."""
@@ -40,8 +36,6 @@ def progress_display(transcript: Transcript) -> Iterator[RunObserver]:
     if os.environ.get("CI") or not (sys.stdout.isatty() and colored(sys.stdout)):
         yield LineDisplay(transcript)
         return
-    from rich.live import Live
-
     with Live(console=transcript.console, refresh_per_second=8, transient=True) as live:
         yield LiveDisplay(transcript, live)
 
@@ -115,9 +109,6 @@ class LiveDisplay:
     def tick(self, progress: RunProgress) -> None:
         if not self.live.is_started:
             return
-        from rich.console import Group
-        from rich.text import Text
-
         while progress.notices:
             self.live.console.print(Text(progress.notices.pop(0), "bright_black"))
         now = time.monotonic()
@@ -128,8 +119,6 @@ class LiveDisplay:
         self.live.update(Group(*rows, self._total(progress, hidden, now)))
 
     def _running(self, scenario: RunningScenario, now: float) -> Text:
-        from rich.text import Text
-
         line = Text(no_wrap=True, overflow="ellipsis")
         line.append("running ", "cyan")
         line.append(scenario.title)
@@ -137,8 +126,6 @@ class LiveDisplay:
         return line
 
     def _total(self, progress: RunProgress, hidden: int, now: float) -> Text:
-        from rich.text import Text
-
         done = len(progress.outcomes)
         if progress.expected is None:
             return Text(f"collecting scenarios  {now - self.began:.0f} s", "bright_black")

@@ -4,8 +4,6 @@ It is the document of `planc check`, with the exit status and the run's `summary
 text for people goes to standard error, so that standard output can be piped to a parser.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

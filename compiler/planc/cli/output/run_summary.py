@@ -1,11 +1,8 @@
 """Terminal summary of a finished `planc run`, and the mapping of its result to an exit status."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc.cli.output import verdicts
 from planc.cli.output.transcript import Transcript
@@ -27,9 +24,8 @@ from planc.project.project import Compiled
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.manifest import COBERTURA, RUN_COVERAGE, line_number, omission_totals
 from planc_vocabulary.phrases import plural
-
-if TYPE_CHECKING:
-    from planc_runtime.report import RunCoverage
+lazy from planc_host.installation import pytest_advice
+lazy from planc_runtime.report import RunCoverage
 
 MAX_LISTED_FILES = 5
 LOG_TAIL_LINES = 40
@@ -135,8 +131,6 @@ def status_of(result: RunResult, reports: Path, root: Path | None = None) -> int
     # pytest exits with 1 if it cannot import a plug-in that `-p` names.
     is_early = result.status == 1 and not result.started
     if (result.status == BAD_USAGE or is_early) and not result.ended_abruptly:
-        from planc_host.installation import pytest_advice
-
         help += "; to ignore the project's `addopts` and conftest.py, "
         help += f"set `pytest: isolated` in planc.yaml{pytest_advice(root or Path.cwd())}"
     what = "ended abruptly" if result.ended_abruptly else "could not run"

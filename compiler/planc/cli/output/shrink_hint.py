@@ -1,7 +1,5 @@
 """The command that `planc run` prints for a failure that followed several faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -12,6 +10,8 @@ from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.failure_rates import rate_in
+lazy from planc_runtime.results.account_rows import needs_no_fault
+lazy from planc_runtime.results.failure_text import stories_of
 
 _MAX_COMMANDS = 3
 _REAL_ATTEMPTS = 5
@@ -31,10 +31,6 @@ def shrink_hints(outcomes: Sequence[ScenarioResult], reports: Path) -> Iterator[
 
 
 def _follows_fault(summary: ScenarioSummary) -> bool:
-    # A run that passes does not pay for these imports.
-    from planc_runtime.results.account_rows import needs_no_fault
-    from planc_runtime.results.failure_text import stories_of
-
     return not any(needs_no_fault(first.story) for first in stories_of(summary)[:1])
 
 

@@ -1,12 +1,11 @@
 """The lasting lines about the scenarios of a run. Each is printed once, as early as possible."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING
+
+lazy from rich.console import Console
 
 from planc.cli.console import print_wrapped, rich_console, text_width
 from planc.cli.output.verdicts import STYLE, seeds_by_cause, show_failure, show_parts, show_verdict
@@ -18,9 +17,6 @@ from planc_runtime.results.progress_messages import CheckFailed, ScenarioResult
 from planc_runtime.results.run_remarks import notable_remarks, once_each
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.output_terms import explain_terms
-
-if TYPE_CHECKING:
-    from rich.console import Console
 
 _VERDICT_WAIT = 3.0
 """The seconds for which a failed check waits for its scenario's verdict, which says more."""

@@ -1,11 +1,12 @@
 """Terminal output of scenario results: verdicts, failures, skips and flake rates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from pathlib import Path
-from typing import TYPE_CHECKING
+
+lazy from rich.console import Console
+lazy from rich.table import Table
+lazy from rich.text import Text
 
 from planc.cli.console import print_wrapped
 from planc.execution.runner.flake_rates import by_scenario, flake_rates
@@ -19,12 +20,10 @@ from planc_vocabulary.backend_choice import offered_backends
 from planc_vocabulary.failure_rates import FailureRate, rate_in
 from planc_vocabulary.phrases import join_words, noun_for, plural
 from planc_vocabulary.result_kinds import REFUSED_CALL, UNREADABLE, ResultKind
-
-if TYPE_CHECKING:
-    from rich.console import Console
-
-    from planc.execution.runner.determinism_check import Difference
-    from planc.project.project import Compiled
+lazy from planc.execution.runner.determinism_check import Difference
+lazy from planc.project.init_command import LEARNED_TITLE, init_command
+lazy from planc.project.project import Compiled
+lazy from planc_runtime.report import in_short
 
 SEEDS = 20
 STYLE = {
@@ -43,8 +42,6 @@ def show_verdict(console: Console, outcome: ScenarioResult, backend: str, number
 
     `backend` is that of the whole run, and the line names only another one.
     """
-    from rich.text import Text
-
     line = Text(number)
     line.append(f"{outcome.verdict:<7} ", STYLE.get(outcome.verdict, ""))
     line.append(sanitize(f"{outcome.line}  {outcome.title}"), "" if outcome.ok else "bold")
@@ -54,8 +51,6 @@ def show_verdict(console: Console, outcome: ScenarioResult, backend: str, number
 
 
 def show_parts(console: Console, outcome: ScenarioResult, indent: int) -> None:
-    from rich.text import Text
-
     width = max((len(verdict) for verdict, *_ in outcome.parts), default=0)
     if outcome.has_run:
         for verdict, title, wall in outcome.parts:
@@ -87,9 +82,6 @@ def _first_line(text: str) -> str:
 
 def show_flakes(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
     """Print how often each scenario did not pass, with the 95 % Wilson interval."""
-    from rich.table import Table
-    from rich.text import Text
-
     table = Table(box=None, pad_edge=False, header_style="bold", show_edge=False)
     table.add_column("scenario", overflow="fold")
     for name in ("runs", "not passed", "flake rate", "95 % interval"):
@@ -147,8 +139,6 @@ def suggest_recording(
     """Name the command that updates a learned plan, if that may no longer fit its application."""
     summaries = (ScenarioSummary.find(reports / each.folder) for each in outcomes if not each.ok)
     if any(each and _may_be_outdated(each, root) for each in summaries):
-        from planc.project.init_command import init_command
-
         advice = (
             "if the application's requests or tables have changed, record again to update the plan:"
         )
@@ -159,8 +149,6 @@ def suggest_recording(
 
 def _may_be_outdated(summary: ScenarioSummary, root: Path) -> bool:
     """Such a plan cannot read a query, has a refused call, or fails before its first fault."""
-    from planc.project.init_command import LEARNED_TITLE
-
     has_checksums = (root / f"{summary.source}.sum").exists()
     if summary.exits or not (has_checksums or summary.plan_title == LEARNED_TITLE):
         return False
@@ -173,8 +161,6 @@ def _may_be_outdated(summary: ScenarioSummary, root: Path) -> bool:
 
 def seeds_by_cause(failed: Sequence[ScenarioResult], reports: Path) -> Iterator[str]:
     """List the seeds of the first failure, and then those of any that ended in another way."""
-    from planc_runtime.report import in_short
-
     causes: dict[tuple[str, ...], list[ScenarioResult]] = {}
     reasons: dict[tuple[str, ...], str] = {}
     for each in failed:

@@ -1,7 +1,5 @@
 """Text of `planc explain` for a word, a page or a question, taken from the manual."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
@@ -14,6 +12,8 @@ from planc.vocabulary import FUNCTIONS, HISTORY_PROPERTIES, MEASURES
 from planc_grammar.keywords import load_keywords
 from planc_grammar.reference import MARK, read_pages
 from planc_grammar.reference import render as render_entry
+lazy from planc.advice.forms import thesaurus
+lazy from planc.manual.search import search
 
 TOPICS = """\
 planc explain WORD prints the part of the manual that defines a word, such as `partition`.
@@ -68,8 +68,6 @@ def explain_word(query: str) -> str:
 
 def search_manual(query: str) -> str:
     """Return the section that matches a text best and a list of the next, or "" for no match."""
-    from planc.manual.search import search
-
     hits = search(query, _MAX_HITS)
     if not hits:
         return ""
@@ -83,8 +81,6 @@ def search_manual(query: str) -> str:
 
 def foreign_meanings(word: str) -> list[str]:
     """Return the words of the language for which another tool uses this one."""
-    from planc.advice.forms import thesaurus
-
     words = word.split()
     found = (thesaurus(checks=each).longest(words) for each in (False, True))
     of_whole = (meanings for indexes, meanings in found if indexes[-1] == len(words) - 1)

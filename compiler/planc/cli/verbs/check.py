@@ -4,26 +4,23 @@ Editors and commit hooks call it very often. The usual call, with unchanged plan
 options, therefore avoids importing argparse and everything else that it does not need.
 """
 
-from __future__ import annotations
-
 import os
 import sys
+lazy from collections.abc import Sequence
 
 from planc.exit_status import CLEAN, FINDINGS
 from planc_vocabulary.phrases import plural
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from planc.pipeline import Result
+lazy from planc import pipeline
+lazy from planc.cli.arguments import Parser
+lazy from planc.cli.output.diagnostics import show_diagnostics
+lazy from planc.config import ConfigError
+lazy from planc.pipeline import Result
+lazy from planc.project.plan_writer import fix_errors
+lazy from planc.project.project import Project
 
 
 def main(arguments: Sequence[str]) -> int:
     if arguments and all(map(_is_plan_file, arguments)):
-        from planc import pipeline
-        from planc.config import ConfigError
-
         try:
             return _report_result(pipeline.check(arguments), "full")
         except ConfigError:
@@ -37,9 +34,6 @@ def _is_plan_file(argument: str) -> bool:
 
 
 def _with_options(arguments: Sequence[str]) -> int:
-    from planc.cli.arguments import Parser
-    from planc.project.project import Project
-
     parser = Parser(
         "check",
         "Report all errors in plans. Nothing is run.",
@@ -55,8 +49,6 @@ def _with_options(arguments: Sequence[str]) -> int:
     project = Project.of(options.paths)
     result = project.check(options.paths, on)
     if options.fix and result.has_errors:
-        from planc.project.plan_writer import fix_errors
-
         for path in fix_errors(result):
             print(f"fixed {path}", file=sys.stderr)
         result = project.check(options.paths, on)
@@ -69,7 +61,5 @@ def _report_result(result: Result, output_format: str) -> int:
             number = len(result.plans)
             print(f"{plural(number, 'file')} checked: nothing to report")
         return CLEAN
-    from planc.cli.output.diagnostics import show_diagnostics
-
     show_diagnostics(result, output_format)
     return FINDINGS if result.has_errors else CLEAN

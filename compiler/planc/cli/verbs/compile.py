@@ -2,19 +2,16 @@
 current.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from planc.cli.arguments import HUMAN_FORMATS, Parser
 from planc.cli.output.diagnostics import show_diagnostics
 from planc.exit_status import CLEAN, FINDINGS
 from planc.project.project import Project, write_modules
 from planc_vocabulary.phrases import plural
-
-if TYPE_CHECKING:
-    from planc.pipeline import Result
+lazy from planc import pipeline
+lazy from planc.pipeline import Result
+lazy from planc.pipeline.drift_diagnostics import drift_diagnostics
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -48,8 +45,6 @@ def main(arguments: Sequence[str]) -> int:
 
 def _differences(result: Result) -> int:
     """Print the pending changes as a unified diff."""
-    from planc import pipeline
-
     drifts = pipeline.drift(result)
     print(pipeline.diff(drifts), end="")
     return FINDINGS if drifts else CLEAN
@@ -57,9 +52,6 @@ def _differences(result: Result) -> int:
 
 def _compare(result: Result, output_format: str) -> int:
     """Report each module that is out of date, with the fix."""
-    from planc import pipeline
-    from planc.pipeline.drift_diagnostics import drift_diagnostics
-
     drifts = pipeline.drift(result)
     result.add(drift_diagnostics(result, drifts))
     show_diagnostics(result, output_format, "compile")

@@ -2,8 +2,6 @@
 or stronger, without running them.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import shlex
@@ -12,7 +10,6 @@ import tempfile
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc.cli.arguments import Parser, one_of
 from planc.cli.console import colored, print_formatted
@@ -22,10 +19,12 @@ from planc.project.plan_paths import SUFFIX
 from planc.project.project import Project
 from planc.tools.diff.change import LABELS, UNPROVEN
 from planc.tools.diff.render import FORMATS, RenderContext, render
-
-if TYPE_CHECKING:
-    from planc.tools.diff import Comparison, Snapshot
-    from planc.tools.diff.files.file_trees import Tree
+lazy from planc.cli.accepted_changes import write_acceptances
+lazy from planc.config import ConfigError
+lazy from planc.pipeline.diff_snapshots import snapshots
+lazy from planc.tools.diff import Comparison, Snapshot, compare
+lazy from planc.tools.diff.files.file_trees import Tree
+lazy from planc.tools.diff.revisions.git_repository import GitError, Repository
 
 _MIN_PLANS_FOR_PROGRESS = 40
 """The number of plans from which progress is shown on a terminal."""
@@ -61,8 +60,6 @@ def main(arguments: Sequence[str]) -> int:
     options = parser.read(arguments)
     comparison, context = _compare(options)
     if options.accept is not None:
-        from planc.cli.accepted_changes import write_acceptances
-
         written = write_acceptances(_current_root(options), comparison, context, options.accept)
         comparison, context = _compare(options)
         context = replace(context, notes=(*context.notes, *written))
@@ -107,8 +104,6 @@ def _current_root(options: argparse.Namespace) -> Path:
 
 def _is_commit(name: str) -> bool:
     """Return whether git knows this name as a commit, which takes precedence over a folder."""
-    from planc.tools.diff.revisions.git_repository import GitError, Repository
-
     try:
         Repository(Project.find().root).version(name)
     except GitError:
@@ -122,9 +117,6 @@ def _is_commit(name: str) -> bool:
 def _compare_with_commit(
     against: str, paths: Sequence[str], options: argparse.Namespace
 ) -> tuple[Comparison, RenderContext]:
-    from planc.tools.diff import compare
-    from planc.tools.diff.revisions.git_repository import GitError, Repository
-
     project = Project.of(paths)
     with tempfile.TemporaryDirectory(prefix="planc-diff-") as folder:
         try:
@@ -163,8 +155,6 @@ def _relative_path(project: Project, old: str, path: str) -> str:
 def _compare_paths(
     old_path: str, new_path: str, options: argparse.Namespace
 ) -> tuple[Comparison, RenderContext]:
-    from planc.tools.diff import compare
-
     for path in (old_path, new_path):
         if not os.path.exists(path):
             raise UsageError(f"there is no `{path}`", "name two files or two folders")
@@ -190,9 +180,6 @@ def _read(
     old_tree: Tree | None = None,
     paths: Sequence[str] = (),
 ) -> tuple[Snapshot, Snapshot]:
-    from planc.config import ConfigError
-    from planc.pipeline.diff_snapshots import snapshots
-
     try:
         return snapshots(old, new, _progress(), files=files, old_tree=old_tree, paths=paths)
     except ConfigError as error:

@@ -4,16 +4,13 @@ The runtime probes the host. It does so in a fresh process, because the probes f
 single thread.
 """
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Sequence
 
 from planc.cli import engine_options
 from planc.cli.arguments import Parser
 from planc.exit_status import FINDINGS
-from planc.project.host_capabilities import doctor_command
-from planc_host.optional_parts import DOCTOR, PORTABLE_DOCTOR
+from planc.project.host_capabilities import DOCTOR, PORTABLE_DOCTOR, doctor_command
 from planc_host.platform_support import runs_natively
 
 

@@ -2,8 +2,6 @@
 unchanged.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from pathlib import Path
@@ -15,6 +13,8 @@ from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS
 from planc.project.project import Project
 from planc_host.path_containment import is_below
+lazy from planc.emit.python_names import name_all
+lazy from planc.pipeline.eject import eject
 
 FOLDER = "ejected"
 
@@ -47,8 +47,6 @@ def main(arguments: Sequence[str]) -> int:
 
 def _find(plans: list[m.Plan], query: str) -> tuple[m.Plan, m.Scenario, str]:
     """Find a scenario by its title or test name. Raises UsageError unless exactly one matches."""
-    from planc.emit.python_names import name_all
-
     candidates = [
         (plan, scenario, test)
         for plan in plans
@@ -90,8 +88,6 @@ def _target(project: Project, given: str | None, test: str) -> str:
 
 
 def _write(project: Project, path: str, plan: m.Plan, scenario: m.Scenario) -> None:
-    from planc.pipeline.eject import eject
-
     text = eject(plan, scenario, path)
     destination = project.root / path
     try:

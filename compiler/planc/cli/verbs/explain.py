@@ -1,12 +1,11 @@
 """The command `planc explain`: prints the manual, and explains a plan or a diagnostic."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
+
+lazy from rich.markdown import Markdown
 
 from planc.cli.arguments import Parser
 from planc.cli.output.diagnostics import resolve_plans
@@ -15,9 +14,20 @@ from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS
 from planc.project.plan_paths import SUFFIX
 from planc.project.project import Project
-
-if TYPE_CHECKING:
-    from planc.model import Plan, Scenario
+lazy from planc.cli.console import rich_console
+lazy from planc.cli.output.word_help import (
+    TOPICS,
+    explain_word,
+    foreign_meanings,
+    known_words,
+    search_manual,
+)
+lazy from planc.emit.python_names import name_all
+lazy from planc.model import Plan, Scenario
+lazy from planc.project.lint_selection import selection_of
+lazy from planc.tools.show.checklist_terms import all_terms
+lazy from planc.tools.show.plan_prose import explain
+lazy from planc.tools.show.text_formatting import SourceText
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -46,8 +56,6 @@ def main(arguments: Sequence[str]) -> int:
     wants_help = not {"-h", "--help"}.isdisjoint(arguments)
     words = parser.read(arguments if wants_help else ["--", *arguments]).code
     query = " ".join(word for word in words if word != "--").strip()
-    from planc.cli.output.word_help import TOPICS, explain_word
-
     path, mark, scenario = query.partition(f"{SUFFIX}::")
     if mark:
         return _plan(path + SUFFIX, scenario)
@@ -67,9 +75,6 @@ def main(arguments: Sequence[str]) -> int:
 
 def _search(query: str) -> str:
     """Raises UsageError, with the nearest known word, if the manual has no match."""
-    from planc.cli.output.word_help import foreign_meanings, known_words, search_manual
-    from planc.tools.show.checklist_terms import all_terms
-
     meanings = " or ".join(f"`{each}`" for each in foreign_meanings(query))
     if found := search_manual(query):
         return f"In a plan, that is {meanings}.\n\n{found}" if meanings else found
@@ -84,9 +89,6 @@ def _search(query: str) -> str:
 
 
 def _plan(path: str, scenario: str = "") -> int:
-    from planc.tools.show.plan_prose import explain
-    from planc.tools.show.text_formatting import SourceText
-
     snapshot = resolve_plans(Project.of([path]), [path])
     if snapshot is None:
         return FINDINGS
@@ -100,8 +102,6 @@ def _plan(path: str, scenario: str = "") -> int:
 
 def _named(plan: Plan, query: str) -> Sequence[Scenario]:
     """Return the scenario with a title or the name of a test, or all for an empty query."""
-    from planc.emit.python_names import name_all
-
     if not query:
         return plan.scenarios
     known = dict(zip(name_all(plan)[1], plan.scenarios, strict=True))
@@ -114,8 +114,6 @@ def _named(plan: Plan, query: str) -> Sequence[Scenario]:
 
 def _rules() -> dict[str, Code]:
     """Return the lint rules, including those of the project's plug-ins."""
-    from planc.project.lint_selection import selection_of
-
     return {name: rule.code() for name, rule in selection_of(Project.find()).known().items()}
 
 
@@ -138,8 +136,4 @@ def _print(text: str) -> None:
     if not sys.stdout.isatty():
         print(text, end="")
         return
-    from rich.markdown import Markdown
-
-    from planc.cli.console import rich_console
-
     rich_console().print(Markdown(text))

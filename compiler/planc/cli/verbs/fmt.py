@@ -1,12 +1,11 @@
 """The command `planc fmt`: formats plans in the canonical style."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from itertools import zip_longest
 from typing import TextIO
+lazy import difflib
 
 from planc.cli.arguments import HUMAN_FORMATS, Parser
 from planc.cli.console import colored, print_formatted
@@ -21,6 +20,7 @@ from planc.source import SourceFile, load
 from planc.source.load import decode
 from planc.tools.format import NotFormatted, format_file
 from planc_vocabulary.phrases import plural
+lazy from planc.pipeline.certain_fixes import with_advice
 
 STANDARD_INPUT = "<stdin>"
 
@@ -117,8 +117,6 @@ class _Formatting:
         try:
             text = format_file(source)
         except NotFormatted as error:
-            from planc.pipeline.certain_fixes import with_advice
-
             root = project.root if project else find_root(".")
             self.found += with_advice(str(root), source, error.diagnostics)
             return None
@@ -171,8 +169,6 @@ def _lines(before: str, after: str) -> Iterator[tuple[str | None, str | None]]:
 
 
 def _show_diff(name: str, before: str, after: str) -> None:
-    import difflib
-
     old, new = before.splitlines(keepends=True), after.splitlines(keepends=True)
     for line in difflib.unified_diff(old, new, f"a/{name}", f"b/{name}"):
         print(line, end="" if line.endswith("\n") else "\n\\ No newline at end of file\n")

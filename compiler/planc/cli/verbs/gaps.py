@@ -2,10 +2,11 @@
 tests.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import asdict
+
+lazy from rich.table import Table
+lazy from rich.text import Text
 
 from planc.cli.arguments import Parser, one_of, whole_number
 from planc.cli.console import print_json, rich_console
@@ -66,9 +67,6 @@ def _parser() -> Parser:
 
 
 def _show_code(coverage: ProjectCoverage, gaps: Sequence[Gap], limit: int) -> None:
-    from rich.table import Table
-    from rich.text import Text
-
     lines, files = coverage.lines(), coverage.files.keys() - coverage.stale
     if lines:
         share, count = percent(sum(lines) / len(lines)), len(files)

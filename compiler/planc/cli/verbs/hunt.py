@@ -1,7 +1,5 @@
 """The `planc hunt` command: search for fault schedules that violate the invariants of plans."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import time
@@ -18,22 +16,20 @@ from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.report_outputs import HUNT_REPORT, HUNTED, SETTING
 from planc_vocabulary import limits
 from planc_vocabulary.units import UNITS
+lazy from planc.cli.output.diagnostics import compile_plans
+lazy from planc.cli.output.hunt_progress import HuntProgress
+lazy from planc.execution.runner.report_dir import display_path
+lazy from planc.hunt.campaign import Hunt, HuntRequest, unused_seed
+lazy from planc.hunt.corpus import Corpus
+lazy from planc.hunt.exit_rule import exit_status
+lazy from planc.hunt.summary import terminal_summary
+lazy from planc.project.project import Project
+lazy from planc_vocabulary.phrases import plural
 
 
 def main(arguments: Sequence[str]) -> int:
     started = time.monotonic()
     options = _parser().read(arguments)
-    # These imports take a noticeable part of a short time limit, so they must count towards it.
-    from planc.cli.output.diagnostics import compile_plans
-    from planc.cli.output.hunt_progress import HuntProgress
-    from planc.execution.runner.report_dir import display_path
-    from planc.hunt.campaign import Hunt, HuntRequest, unused_seed
-    from planc.hunt.corpus import Corpus
-    from planc.hunt.exit_rule import exit_status
-    from planc.hunt.summary import terminal_summary
-    from planc.project.project import Project
-    from planc_vocabulary.phrases import plural
-
     project = Project.of(options.paths)
     backend = options.on or project.config.backend
     require_opt_in([backend], options.allow_hosts)

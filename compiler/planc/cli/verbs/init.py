@@ -1,14 +1,12 @@
 """The command `planc init`: chooses between a start command, a Compose stack and an example."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections.abc import Iterator, Sequence
 from importlib import resources
 from importlib.resources.abc import Traversable
 from pathlib import Path
-from typing import TYPE_CHECKING
+lazy from argparse import Namespace
 
 from planc.cli import engine_options
 from planc.cli.arguments import Parser
@@ -22,9 +20,19 @@ from planc.errors import UsageError
 from planc.exit_status import CLEAN
 from planc.vocabulary.data_kinds import DATA_KINDS, READS_AND_WRITES
 from planc_host.platform_support import where
-
-if TYPE_CHECKING:
-    from argparse import Namespace
+lazy from planc.cli.init import command_route, compose_route
+lazy from planc.cli.init.command_route import options_of
+lazy from planc.cli.init.secret_notices import keep_variables
+lazy from planc.init.cluster.cluster_plan import cluster_plan
+lazy from planc.init.printable_text import printable
+lazy from planc.init.project_files import project_settings, unused_folder
+lazy from planc.init.service.library_secrets import secrets_of, without_secrets
+lazy from planc.init.service.proposal import proposal_for
+lazy from planc.init.service.service_project import has_library
+lazy from planc.init.service.wiring import Wiring, wire
+lazy from planc.init.starting.compose_files import candidates, compose_files
+lazy from planc.init.system_project import BACKEND, missing_prerequisites, system_project
+lazy from planc.project.init_command import init_command
 
 _NO_START = "--no-start"
 _START_OPTIONS = {
@@ -176,8 +184,6 @@ def main(arguments: Sequence[str]) -> int:
 
 def _example_files(folder: Path) -> dict[str, bytes]:
     """Return the example's files. Its report folder is not one of the project's own."""
-    from planc.init.project_files import unused_folder
-
     files = dict(starter_files())
     reports = unused_folder(folder, "reports")
     files[CONFIG] = files[CONFIG].replace(b": reports\n", f": {reports}\n".encode())
@@ -185,8 +191,6 @@ def _example_files(folder: Path) -> dict[str, bytes]:
 
 
 def _init_system(folder: Path, system: str) -> int:
-    from planc.init.system_project import BACKEND, missing_prerequisites, system_project
-
     root = Path(os.path.abspath(folder))
     config, path, texts = system_project(root, system)
     files = {name: text.encode() for name, text in texts.items()}
@@ -200,15 +204,6 @@ def _init_system(folder: Path, system: str) -> int:
 
 
 def _init_cluster(folder: Path, given: Namespace) -> int:
-    from planc.cli.init.command_route import options_of
-    from planc.cli.init.secret_notices import keep_variables
-    from planc.init.cluster.cluster_plan import cluster_plan
-    from planc.init.printable_text import printable
-    from planc.init.project_files import project_settings
-    from planc.init.service.library_secrets import secrets_of, without_secrets
-    from planc.init.service.wiring import Wiring, wire
-    from planc.init.system_project import BACKEND
-
     if len(given.commands) != 1 or given.har or given.record is not None:
         raise UsageError(
             "--nodes needs exactly one --command, and excludes --record and --har",
@@ -245,11 +240,6 @@ def _add_start_options(parser: Parser) -> None:
 
 def _init_own_system(folder: Path, again: str, given: Namespace) -> int | None:
     """Return None if the folder shows no system, and the command line needs none."""
-    from planc.cli.init import command_route, compose_route
-    from planc.init.service.proposal import proposal_for
-    from planc.init.service.service_project import has_library
-    from planc.init.starting.compose_files import compose_files
-
     root, options = Path(os.path.abspath(folder)), command_route.options_of(given)
     is_compose = given.file or given.no_start
     if options.commands or (not options.words() and not is_compose and has_library(root)):
@@ -267,9 +257,6 @@ def _init_own_system(folder: Path, again: str, given: Namespace) -> int | None:
 
 
 def _advise_on_own_system(folder: Path) -> None:
-    from planc.init.starting.compose_files import candidates
-    from planc.project.init_command import init_command
-
     for inner in [each for each in sorted(folder.glob("[!.]*")) if candidates(each)][:3]:
         command = init_command(inner)
         print(f"note: this is an example; `{command}` writes a plan for the Compose file there")

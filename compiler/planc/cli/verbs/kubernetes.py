@@ -1,12 +1,13 @@
 """The command `planc kubernetes`: builds the runner image, prints the Role and cleans up."""
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys
 from collections.abc import Sequence
 from pathlib import Path
+lazy import asyncio
+
+lazy import yaml
 
 from planc.cli import kubernetes_options
 from planc.cli.arguments import Parser, one_of
@@ -14,6 +15,13 @@ from planc.cli.console import print_line
 from planc.cli.kubernetes_target import require_extra
 from planc.errors import UsageError
 from planc.exit_status import CLEAN
+lazy from planc.execution.remote.kubernetes.clean import clean
+lazy from planc.execution.remote.kubernetes.manifests import user_role
+lazy from planc.execution.remote.kubernetes.target import Target
+lazy from planc.execution.remote.runner_image.builder import build_image
+lazy from planc.execution.remote.runner_image.packages import read_requirements
+lazy from planc.execution.runner.report_dir import as_usage_error
+lazy from planc_runtime.kubernetes_api.permissions import BASIC_FEATURES
 
 ACTIONS = {
     "image": ("image", "output", "packages", "requirements", "program", "minimal"),
@@ -87,9 +95,6 @@ def _require(options: argparse.Namespace, *names: str) -> None:
 def _image(options: argparse.Namespace) -> int:
     _require(options, "image")
     require_extra()
-    from planc.execution.remote.runner_image.builder import build_image
-    from planc.execution.remote.runner_image.packages import read_requirements
-
     listed = [each for path in options.requirements for each in read_requirements(path)]
     programs = [*options.program, *(["helm"] if shutil.which("helm") else [])]
     packages = build_image(
@@ -108,11 +113,6 @@ def _image(options: argparse.Namespace) -> int:
 
 
 def _role(options: argparse.Namespace) -> int:
-    import yaml
-
-    from planc.execution.remote.kubernetes.manifests import user_role
-    from planc_runtime.kubernetes_api.permissions import BASIC_FEATURES
-
     _require(options, "namespace")
     subjects = [
         {"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": name}
@@ -131,12 +131,6 @@ def _role(options: argparse.Namespace) -> int:
 def _clean(options: argparse.Namespace) -> int:
     _require(options, "context", "namespace")
     require_extra()
-    import asyncio
-
-    from planc.execution.remote.kubernetes.clean import clean
-    from planc.execution.remote.kubernetes.target import Target
-    from planc.execution.runner.report_dir import as_usage_error
-
     target = Target(context=options.context, namespace=options.namespace)
     with as_usage_error():
         asyncio.run(clean(target, print_line, dry_run=options.dry_run))

@@ -1,7 +1,5 @@
 """The command `planc lint`: warns about weak or suspicious plans, without running them."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterable, Sequence
@@ -21,6 +19,7 @@ from planc.project.lint_selection import selection_of
 from planc.project.plan_writer import rewrite
 from planc.project.project import Project
 from planc_vocabulary.phrases import plural
+lazy from planc.project.requirements_catalogue import read_catalogue
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -89,8 +88,6 @@ def _catalogue_rows(project: Project) -> Iterable[str] | None:
     """Return the rows of the project's catalogue, if planc.yaml names one."""
     if project.config.catalogue is None:
         return None
-    from planc.project.requirements_catalogue import read_catalogue
-
     return read_catalogue(project)
 
 

@@ -2,11 +2,11 @@
 coverage and requirements.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import asdict
 from typing import Any
+
+lazy from rich.text import Text
 
 from planc.cli.arguments import Parser, one_of
 from planc.cli.console import print_json, rich_console
@@ -76,8 +76,6 @@ def _show_rows(rows: Sequence[CatalogueRow], output_format: str) -> None:
     if output_format == "markdown":
         print("\n".join(markdown(rows)))
         return
-    from rich.text import Text
-
     console = rich_console()
     for row in rows:
         console.print(Text.assemble((row.id, "bold"), f"  {row.says}".rstrip()), soft_wrap=True)
@@ -102,8 +100,6 @@ def _show_rows(rows: Sequence[CatalogueRow], output_format: str) -> None:
 
 
 def _show(compiled: Compiled) -> None:
-    from rich.text import Text
-
     console = rich_console()
     for plan in compiled.plans:
         head = Text(plan.source, "bold")

@@ -1,7 +1,5 @@
 """The command `planc lsp`: runs the language server over standard input and output."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc.cli.arguments import Parser
@@ -21,7 +19,8 @@ def main(arguments: Sequence[str]) -> int:
     )
     parser.read(arguments)
     try:
-        from planc.tools.lsp.stdio_server import serve
+        # This fails without the extra `lsp`.
+        from planc.tools.lsp.stdio_server import serve  # noqa: PLC0415
     except ModuleNotFoundError as error:
         if (error.name or "").partition(".")[0] not in ("pygls", "lsprotocol"):
             raise

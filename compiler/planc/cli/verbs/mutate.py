@@ -3,8 +3,6 @@
 Each run writes its own reports below reports/mutate/.
 """
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Iterable, Sequence
 from pathlib import Path

@@ -4,8 +4,6 @@ earlier run.
 The checkers are part of the runtime, so the command delegates to a runtime process.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The command `planc run`: compiles the plans, runs their scenarios and reports the verdicts."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shlex
@@ -23,6 +21,7 @@ from planc.cli.output.gates import show_gates
 from planc.cli.output.progress import progress_display
 from planc.cli.output.run_summary import show_run, status_of
 from planc.cli.output.transcript import Transcript
+from planc.cli.place import Place
 from planc.cli.run_option_conflicts import ignored_options, reject_conflicts, reject_job_conflicts
 from planc.cli.run_options import (
     has_xdist_workers,
@@ -51,30 +50,47 @@ from planc.execution.runner.stale_junit_cleanup import remove_stale_junit
 from planc.exit_status import CLEAN, FINDINGS, SKIPPED
 from planc.project.project import Compiled, Project, key_of
 from planc.project.requirements_catalogue import read_catalogue
-from planc_host import optional_parts
 from planc_host.deferred_stops import deferring_stops
 from planc_host.report_dir_lock import ReportDir
 from planc_host.source_snapshot import SourceSnapshot
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict
 from planc_runtime.results.report_outputs import HUNTED, MEASURED_LINES, SETTING, outputs_of_run
+lazy from planc.cli import kubernetes_target
+lazy from planc.cli.cluster_console import holding_executor
+lazy from planc.cli.last_failed import LastFailed
+lazy from planc.cli.output.change_impact import show_impact
+lazy from planc.cli.output.run_document import print_document
+lazy from planc.cli.output.shrink_hint import shrink_hints
+lazy from planc.cli.watch import Watch
+lazy from planc.config.schema import Gates
+lazy from planc.diagnostics import Severity
+lazy from planc.execution.gates.shard_gates import without_tolerance
+lazy from planc.execution.impact.affected_scenarios import PlannedRun, analyze_impact
+lazy from planc.execution.impact.line_coverage_store import RunConditions, record_measurements
+lazy from planc.execution.remote.dask.dask_executor import DaskExecutor
+lazy from planc.execution.runner import determinism_check
+lazy from planc.execution.runner.job_merge import (
+    merge_jobs,
+    read_jobs,
+    require_plans,
+    require_sources,
+)
+lazy from planc.execution.runner.scenario_listing import index_of
+lazy from planc.hunt.failed_run_shrinking import shrink_failures
+lazy from planc.live import up_session
+lazy from planc.pipeline import Result
+lazy from planc_host.written_files.signatures import Output
+lazy from planc_runtime.report import Rerun
+lazy from planc_runtime.results.progress_messages import ScenarioResult
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     import argparse
-
-    from planc.cli.last_failed import LastFailed
-    from planc.config.schema import Gates
-    from planc.execution.impact.line_coverage_store import RunConditions
-    from planc.pipeline import Result
-    from planc_host.written_files.signatures import Output
-    from planc_runtime.results.progress_messages import ScenarioResult
 
 
 def main(arguments: Sequence[str]) -> int:
     own, extra = split(arguments)
     options = run_parser().read(own)
     if options.output_format == "json":
-        from planc.cli.output.run_document import print_document
-
         return print_document(options, lambda: _run(options, own, extra))
     return _run(options, own, extra)
 
@@ -111,7 +127,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         options.on = compiled.first_backends(options.on)[0]
         reject_conflicts(options)
     if options.hold:
-        optional_parts.require_live_backend(options.on)
+        up_session.require_backend(options.on)
     check_phases(options.phases or (), compiled, project)
     selection = _select(options, project, compiled)
     gates, catalogue = _gates(options, project), read_catalogue(project)
@@ -119,7 +135,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
     if options.pdb and selection.compiled.plans and _terminal(options) is None:
         raise UsageError("there is no terminal for a debugger", "leave out `--pdb`")
     if target is not None and options.dry_run:
-        return int(optional_parts.kubernetes_dry_run(options, target, project, selection))
+        return kubernetes_target.dry_run(options, target, project, selection)
     with contextlib.ExitStack() as stack:
         if options.shrink:
             stack.enter_context(replacing(project.reports(None), [HUNTED], SETTING))
@@ -151,9 +167,6 @@ def _outputs(options: argparse.Namespace, selection: Selection) -> list[Output]:
 
 def _last_failed(options: argparse.Namespace, project: Project) -> LastFailed | None:
     """Read the run that `--lf` continues, and take over its options."""
-    from planc.cli.last_failed import LastFailed
-    from planc_runtime.report import Rerun
-
     rerun = Rerun.read(project.reports(options.reports), project.root, _sources(project))
     if rerun is None:
         print("there is no earlier run to continue, so all selected scenarios run")
@@ -173,13 +186,6 @@ def _sources(project: Project) -> SourceSnapshot:
 
 def _merge(options: argparse.Namespace) -> int:
     """Conclude a run whose scenarios ran in other jobs."""
-    from planc.execution.runner.job_merge import (
-        merge_jobs,
-        read_jobs,
-        require_plans,
-        require_sources,
-    )
-
     project = Project.of([])
     reports = project.reports(options.reports)
     parts = read_jobs(options.merge, reports)
@@ -329,10 +335,8 @@ class _Run:
             verdicts.show_missed(options.plant.replace(",", "` or `"), result.outcomes)
         if options.shrink:
             show = partial(print, flush=True)
-            optional_parts.shrink(self.project, result.outcomes, self.request(), command, show)
+            shrink_failures(self.project, result.outcomes, self.request(), command, show)
         elif any(each.verdict == "failed" for each in result.outcomes):
-            from planc.cli.output.shrink_hint import shrink_hints
-
             for line in shrink_hints(result.outcomes, self.reports.folder):
                 print(line)
         show_gates(rich_console(width=text_width()), gates, verbose=options.verbose)
@@ -364,8 +368,6 @@ class _Run:
 
     def check_determinism(self, config: Gates) -> int:
         """Run everything twice with different hash seeds, and report the first differences."""
-        from planc.execution.runner import determinism_check
-
         # Only one gate applies: a scenario that could not run was never compared.
         config = type(config)().model_copy(update={"unavailable_rate": config.unavailable_rate})
         request = replace(self.request(), trace=True)
@@ -417,18 +419,14 @@ class _Run:
 
     def _execute(self, request: RunRequest) -> RunResult:
         if self.options.dask:
-            return self._display(
-                optional_parts.dask_executor(self.project, self.options.dask), request
-            )
+            return self._display(DaskExecutor(self.project, self.options.dask), request)
         if self.options.k:
-            from planc.execution.runner.scenario_listing import index_of
-
             request = replace(request, index=index_of(self.selection.compiled, request.root))
         terminal = _terminal(self.options)
         local = Executor(TEST, request.root, terminal=terminal, meanwhile=preload)
         executor: RunsJobs = local
         if self.options.hold:
-            executor = optional_parts.holding_executor(local, request.root)
+            executor = holding_executor(local, request.root)
         if phases := self.options.phases:
             return run_phases(request, phases, partial(self._display, executor), print_line)
         return self._display(executor, request)
@@ -444,8 +442,6 @@ class _Run:
         catalogue: Collection[str] | None = None,
     ) -> tuple[GateResults, GateInputs]:
         if self.options.shard:
-            from planc.execution.gates.shard_gates import without_tolerance
-
             config = without_tolerance(config)
         inputs = collect_inputs(
             config,
@@ -478,8 +474,6 @@ class _Run:
     def _record_coverage(self) -> contextlib.AbstractContextManager[list[ScenarioResult]]:
         if not self.options.coverage or self.directory.aside or self.options.calls:
             return contextlib.nullcontext([])
-        from planc.execution.impact.line_coverage_store import record_measurements
-
         conditions = _conditions(self.options)
         return record_measurements(
             self.project, self.directory.folder, conditions, self.compiled.plans
@@ -490,7 +484,6 @@ def _watch(
     options: argparse.Namespace, extra: Sequence[str], project: Project, paths: Sequence[str]
 ) -> None:
     """Run the scenarios that each edit affects. Gates apply only to whole runs, so none is used."""
-    from planc.cli.watch import Watch
 
     def run_edited(compiled: Compiled, edited: ScenarioFilter, watch: Watch) -> bool:
         selection = _select(options, project, compiled).narrowed(edited)
@@ -521,9 +514,7 @@ def _watch(
         Watch(project, paths, options.output_format, executor).run(run_edited)
 
 
-def _place(
-    options: argparse.Namespace, project: Project, selection: Selection
-) -> engine_options.Place:
+def _place(options: argparse.Namespace, project: Project, selection: Selection) -> Place:
     """One session runs all scenarios, so it moves to the engine if any of them needs that."""
     backends = _backends(options, selection)
     return engine_options.place_of(options, backends, project.sources(selection.compiled))
@@ -556,9 +547,6 @@ def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -
         if not selection.compiled.plans:
             raise compiled.unknown_calls(calls)
     if ref := options.changed_since:
-        from planc.cli.output.change_impact import show_impact
-        from planc.execution.impact.affected_scenarios import PlannedRun, analyze_impact
-
         run = PlannedRun(project.reports(options.reports), _conditions(options), options.profile)
         impact = analyze_impact(project, ref, selection.compiled.plans, run)
         selection = selection.affected_by(impact)
@@ -567,8 +555,6 @@ def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -
 
 
 def _conditions(options: argparse.Namespace) -> RunConditions:
-    from planc.execution.impact.line_coverage_store import RunConditions
-
     return RunConditions(
         options.on, options.seed, options.repeat, options.stretch, options.plant, options.simulator
     )
@@ -579,8 +565,6 @@ def _terminal(options: argparse.Namespace) -> Terminal | None:
 
 
 def _report_errors(result: Result, project: Project, reports: Path) -> None:
-    from planc.diagnostics import Severity
-
     errors = (each for each in result.diagnostics if each.severity is Severity.ERROR)
     paths = dict.fromkeys(each.span.path for each in errors)
     plans = [key_of(plan.path) for plan in result.plans]

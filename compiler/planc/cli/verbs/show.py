@@ -1,10 +1,7 @@
 """The command `planc show`: draws the clusters, timelines and state machines of plans."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from planc.cli.arguments import Parser, one_of
 from planc.cli.output.diagnostics import resolve_plans
@@ -14,9 +11,8 @@ from planc.project.project import Project
 from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc.tools.show import Diagrams, SourceText, build_diagrams
 from planc.tools.show.checklist import with_checklists
-
-if TYPE_CHECKING:
-    from planc.model import Plan
+lazy from planc.model import Plan
+lazy from planc.tools.show import mermaid, svg, terminal_renderer
 
 FORMATS = ("text", "mermaid", "svg")
 
@@ -70,8 +66,6 @@ def chosen(plans: list[Plan], title: str | None) -> list[Plan]:
 
 
 def _render(diagrams: list[Diagrams], output_format: str) -> str:
-    from planc.tools.show import mermaid, svg, terminal_renderer
-
     if output_format == "svg":
         return svg.render(diagrams)
     render = mermaid.render if output_format == "mermaid" else terminal_renderer.render

@@ -1,7 +1,5 @@
 """The command `planc up`: starts the clusters of a plan and keeps them up."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc.cli import engine_options
@@ -16,6 +14,7 @@ from planc.live.up_session import BACKENDS, UpSession
 from planc_host.deferred_stops import deferring_stops
 from planc_host.planted_bug_option import AddPlant
 from planc_runtime.results.report_outputs import AUTHORITY, RUN
+lazy from planc.live.coverage_report import report_coverage
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -39,8 +38,6 @@ def main(arguments: Sequence[str]) -> int:
         )
         session.run(request, place.sessions, NoticeDisplay())
         if options.coverage:
-            from planc.live.coverage_report import report_coverage
-
             with deferring_stops():
                 print(report_coverage(directory.folder, project.root))
     return FINDINGS if console.has_failed else CLEAN

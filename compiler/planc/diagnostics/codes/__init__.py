@@ -18,12 +18,11 @@ Each entry is a table keyed by its code. It has a `name` (a permanent slug), a `
 and `explain` (Markdown with the meaning, an example and the fix).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
+lazy import tomllib
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,8 +38,6 @@ class Code:
 @cache
 def all_codes() -> dict[str, Code]:
     """Return all codes, keyed and sorted by number."""
-    import tomllib  # Imported late: a plan without errors does not need it.
-
     found: dict[str, Code] = {}
     for file in sorted(Path(__file__).parent.glob("*.toml")):
         for number, row in tomllib.loads(file.read_text("utf-8")).items():

@@ -1,13 +1,12 @@
 """Diagnostic renderers, with one module per output format, imported on demand."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from importlib import import_module
 from typing import cast
 
 from planc.diagnostics.diagnostic import Diagnostics
 from planc.source.file import SourceFile
+lazy from planc.diagnostics.render import sarif
 
 Renderer = Callable[[Diagnostics, Mapping[str, SourceFile], bool], str]
 """A function from diagnostics, sources by display path and a colour flag to text."""
@@ -30,8 +29,6 @@ def render(
     if output_format not in FORMATS:
         raise ValueError(f"unknown output format {output_format!r}")
     if output_format == "sarif":
-        from planc.diagnostics.render import sarif
-
         return sarif.render(diagnostics, sources, verb)
     module = import_module(f"{__name__}.{output_format}")
     return cast(Renderer, module.render)(diagnostics, sources, color)

@@ -2,8 +2,6 @@
 editors parse.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from planc.diagnostics.diagnostic import Diagnostic, Diagnostics

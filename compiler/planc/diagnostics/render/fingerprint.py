@@ -4,8 +4,6 @@ Line numbers change when the file is edited, so a fingerprint hashes the code, p
 source line instead. Diagnostics that share all four are numbered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from hashlib import sha256
 

@@ -12,8 +12,6 @@ fix.
 Source characters that could move the cursor or reverse the text are shown as code points.
 """
 
-from __future__ import annotations
-
 import unicodedata
 from collections.abc import Mapping
 

@@ -5,8 +5,6 @@ valid only for a single-line annotation. See
 https://docs.github.com/actions/reference/workflow-commands-for-github-actions
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from planc.diagnostics.diagnostic import Diagnostic, Diagnostics, Severity

@@ -4,8 +4,6 @@ GitLab compares the reports of two branches by fingerprint and requires paths wi
 https://docs.gitlab.com/ci/testing/code_quality/#code-quality-report-format
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any

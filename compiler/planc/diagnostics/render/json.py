@@ -4,8 +4,6 @@ The document is `{"version": 1, "diagnostics": [...]}`. Lines and columns start 
 characters, and ends are exclusive. Later releases only add fields.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any

@@ -5,12 +5,11 @@ Paths are relative to the project root, `%SRCROOT%`. See
 https://docs.oasis-open.org/sarif/sarif/v2.1.0/sarif-v2.1.0.html
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any
 from urllib.parse import quote
+lazy from importlib import metadata
 
 from planc.diagnostics.codes import code_of
 from planc.diagnostics.diagnostic import Diagnostic, Diagnostics, Severity
@@ -43,8 +42,6 @@ def render(diagnostics: Diagnostics, sources: Mapping[str, SourceFile], verb: st
 
 
 def _version() -> str:
-    from importlib import metadata
-
     try:
         return metadata.version("planc")
     except metadata.PackageNotFoundError:

@@ -5,8 +5,6 @@ not fail. The source of a language that no node measured is not in the figure, s
 pass.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 

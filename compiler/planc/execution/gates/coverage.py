@@ -1,7 +1,5 @@
 """The quality gate `plan-coverage`, which requires a minimum coverage of the catalogue."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from planc.execution.gates.input_collection import GateInputs

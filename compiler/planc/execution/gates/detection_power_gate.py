@@ -2,8 +2,6 @@
 injected anomalies.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

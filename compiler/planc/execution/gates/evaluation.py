@@ -5,30 +5,25 @@ are shares of the scenarios that ran, so only `unavailable-rate` tolerates one t
 Known bugs do not count toward a success rate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from planc.execution.gates import verdict_rate_gates
-from planc.execution.gates.code_coverage_gate import code_coverage
-from planc.execution.gates.coverage import plan_coverage
-from planc.execution.gates.detection_power_gate import power
 from planc.execution.gates.input_collection import GateInputs
-from planc.execution.gates.performance_trend_gate import trend
 from planc.execution.gates.plan_weakening_detection import Weakening
-from planc.execution.gates.threshold_checks import gate
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc.project.project import Compiled
 from planc_runtime.results.manifest import OmittedScenario
-from planc_runtime.results.percentages import percent
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
 from planc_vocabulary.phrases import noun_for
 from planc_vocabulary.severities import SEVERITIES
-
-if TYPE_CHECKING:
-    from planc.config.schema import Gates
+lazy from planc.config.schema import Gates
+lazy from planc.execution.gates.code_coverage_gate import code_coverage
+lazy from planc.execution.gates.coverage import plan_coverage
+lazy from planc.execution.gates.detection_power_gate import power
+lazy from planc.execution.gates.performance_trend_gate import trend
+lazy from planc.execution.gates.threshold_checks import gate
+lazy from planc_runtime.results.percentages import percent
 
 
 def evaluate(config: Gates, inputs: GateInputs) -> list[Gate]:

@@ -1,11 +1,8 @@
 """Collector of the data that the quality gates evaluate, from the results of a run and from git."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc.execution.gates.plan_weakening_detection import Weakening, gone_rows, weakened
 from planc.project.project import Compiled
@@ -15,9 +12,7 @@ from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.results.trends import MeasureTrend
-
-if TYPE_CHECKING:
-    from planc.config.schema import Gates
+lazy from planc.config.schema import Gates
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,18 +2,17 @@
 `weakening` quality gate.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from planc.tools.diff.revisions.git_repository import BaseCommit
+lazy from planc.config import ConfigError
+lazy from planc.pipeline.diff_snapshots import settings_of, snapshots
+lazy from planc.tools.diff import Snapshot, Verdict, compare
+lazy from planc.tools.diff.revisions.git_repository import BaseCommit, GitError, Repository
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,10 +29,6 @@ class Weakening:
 
 def weakened(root: Path, ref: str) -> Weakening:
     """Compare the work tree with its merge base with a git ref."""
-    from planc.pipeline.diff_snapshots import snapshots
-    from planc.tools.diff import Verdict, compare
-    from planc.tools.diff.revisions.git_repository import GitError, Repository
-
     try:
         with _base_revision(root, ref) as (folder, version):
             previous = Repository(root).files(version)
@@ -63,11 +58,6 @@ def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
     The merge base is that with `ref`, or else with the default branch. Rows that planc.yaml
     accepts are omitted. Outside a git repository, the result is empty.
     """
-    from planc.config import ConfigError
-    from planc.pipeline.diff_snapshots import settings_of
-    from planc.tools.diff import Snapshot, compare
-    from planc.tools.diff.revisions.git_repository import GitError
-
     try:
         with _base_revision(root, ref) as (folder, version):
             old, new = (Snapshot({}, settings=settings_of(each)) for each in (folder, str(root)))
@@ -81,8 +71,6 @@ def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
 @contextmanager
 def _base_revision(root: Path, ref: str | None) -> Iterator[tuple[str, BaseCommit]]:
     """Extract an earlier revision into a temporary folder. Raise GitError if that fails."""
-    from planc.tools.diff.revisions.git_repository import Repository
-
     repository = Repository(root)
     with tempfile.TemporaryDirectory(prefix="planc-gate-") as folder:
         version = repository.version(ref or repository.trunk(os.environ.get("GITHUB_BASE_REF")))

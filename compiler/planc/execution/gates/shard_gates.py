@@ -1,13 +1,7 @@
 """Selection of the gates that one shard of a run can decide."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from planc_vocabulary.severities import SEVERITIES
-
-if TYPE_CHECKING:
-    from planc.config.schema import Gates
+lazy from planc.config.schema import Gates
 
 _WITHOUT_TOLERANCE = {
     **dict.fromkeys(("success_rate", "total_success_rate", *SEVERITIES), 1.0),

@@ -2,8 +2,6 @@
 quality gate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict

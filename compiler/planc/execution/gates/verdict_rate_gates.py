@@ -6,17 +6,15 @@ interval of its own runs lies beyond the threshold. One failed run proves that a
 success rate of 95 %, but not one of 60 %.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
-from planc.execution.gates.threshold_checks import at_least, gate
 from planc.execution.runner.flake_rates import by_scenario
 from planc_host.text_sanitizer import sanitize
-from planc_runtime.results.confidence_intervals import wilson
-from planc_runtime.results.percentages import percent
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.quality_gate_results import Gate, GateVerdict
+lazy from planc.execution.gates.threshold_checks import at_least, gate
+lazy from planc_runtime.results.confidence_intervals import wilson
+lazy from planc_runtime.results.percentages import percent
 
 
 def success(outcomes: Sequence[ScenarioResult], share: float, *, each: bool = True) -> Gate:

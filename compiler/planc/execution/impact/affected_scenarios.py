@@ -6,8 +6,6 @@ measured for that scenario, is complete, and is still current. In case of doubt,
 as affected.
 """
 
-from __future__ import annotations
-
 import posixpath
 import tempfile
 from collections.abc import Collection, Sequence

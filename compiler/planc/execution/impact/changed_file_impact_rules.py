@@ -3,8 +3,6 @@
 In case of doubt, the file affects the scenario.
 """
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Collection
 from functools import cache

@@ -1,7 +1,5 @@
 """Tracker of file edits and of the tests that they change, for `planc run --watch`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc.errors import UsageError

@@ -2,8 +2,6 @@
 changed file can affect.
 """
 
-from __future__ import annotations
-
 import posixpath
 from enum import Enum, auto
 from fnmatch import fnmatchcase

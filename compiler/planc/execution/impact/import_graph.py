@@ -4,8 +4,6 @@ The module search path is only known at run time, from `pythonpath`, PYTHONPATH 
 packages. A name that is not found nearby therefore matches every module of that name in any folder.
 """
 
-from __future__ import annotations
-
 import ast
 import posixpath
 import re

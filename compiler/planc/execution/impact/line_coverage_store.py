@@ -5,26 +5,23 @@ A run replaces the reports of its plans, even if it runs one scenario without co
 is therefore a separate file, and an entry stays until its scenario is measured again.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy from coverage import CoverageData
+lazy from coverage.exceptions import CoverageException
 
 from planc.execution.impact.work_tree import Blobs, WorkTree
 from planc_formats.git_blob_hashes import blob_hash
 from planc_host.atomic_files import write_atomically
 from planc_runtime.results.scenario_coverage import OmissionKind, ScenarioCoverage
-
-if TYPE_CHECKING:
-    from coverage import CoverageData
-
-    from planc.project.project import CompiledPlan, Project
-    from planc_runtime.results.progress_messages import ScenarioResult
+lazy from planc.project.project import CompiledPlan, Project
+lazy from planc_runtime.results.progress_messages import ScenarioResult
 
 FILE = "lines.json"
 _VERSION = 1
@@ -142,9 +139,6 @@ def _lines(tree: WorkTree, files: Blobs, folders: Sequence[Path]) -> dict[str, l
 
 def read_coverage_data(folders: Iterable[Path]) -> Iterator[CoverageData | None]:
     """Yield the coverage data of each process of some scenarios, or None for a truncated file."""
-    from coverage import CoverageData
-    from coverage.exceptions import CoverageException
-
     for file in (file for each in folders for file in sorted(each.glob("coverage/.coverage.*"))):
         data = CoverageData(str(file))
         try:

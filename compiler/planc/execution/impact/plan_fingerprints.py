@@ -1,14 +1,11 @@
 """Fingerprints of compiled plans, with which `--watch` finds the scenarios that an edit changed."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc.cache import Inputs
 from planc.config import CONFIG
@@ -17,9 +14,7 @@ from planc.tools.diff.files.referenced_code_discovery import (
     files_of,
     possible_references,
 )
-
-if TYPE_CHECKING:
-    from planc.pipeline import PlanResult, Result
+lazy from planc.pipeline import PlanResult, Result
 
 _SCENARIO = re.compile(r"^(?=@planc\.scenario\()", re.MULTILINE)
 _FUNCTION = re.compile(r"^async def (\w+)\(", re.MULTILINE)

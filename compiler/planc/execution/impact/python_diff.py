@@ -5,8 +5,6 @@ statement, and a new comment shifts all later lines. A block that was never ente
 freely.
 """
 
-from __future__ import annotations
-
 import ast
 import warnings
 from collections.abc import Collection, Iterator, Sequence

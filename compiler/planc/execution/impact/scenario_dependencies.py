@@ -1,12 +1,10 @@
 """Static analysis of the project files that each scenario can depend on."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import cache, partial
+from functools import cache
 from pathlib import Path
 
 from planc import model as m
@@ -24,7 +22,7 @@ from planc.tools.diff.files.referenced_code_discovery import (
 from planc.tools.diff.files.stack_files import InputFilter
 from planc.tools.diff.revisions.declaration_usage import DeclarationUsage
 from planc.tools.diff.revisions.revision_snapshot import Revision
-from planc_host import optional_parts
+lazy from planc.analysis.compose import stack_inputs
 
 _SHELL = re.compile(r"(^|[\s/])(ba|da|z)?sh\s|\.sh\b|\bmake\b")
 
@@ -70,7 +68,7 @@ def find_dependencies(
     def filters(source: CodeReference) -> InputFilter:
         return InputFilter(str(tree.root), source.name, source.role, source.dockerfile)
 
-    outside = cache(partial(optional_parts.outside_inputs, tree.root))
+    outside = cache(lambda files, services: stack_inputs.outside_inputs(tree.root, files, services))
     found = {}
     for plan in revision.snapshot.plans.values():
         for scenario in plan.scenarios:

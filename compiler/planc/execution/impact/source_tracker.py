@@ -5,8 +5,6 @@ such a file, or run after run rewrites it. Any other change during a run may be 
 one more run, but does not interrupt the build that may be making it.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection
 from contextlib import suppress

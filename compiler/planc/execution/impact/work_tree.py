@@ -4,8 +4,6 @@ analysis.
 A system's source may be next to the project in the same repository. Such paths start with `../`.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import stat

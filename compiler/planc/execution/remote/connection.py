@@ -1,7 +1,5 @@
 """The command's end of the connection to a runner. It lives in one event loop."""
 
-from __future__ import annotations
-
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The launcher of pytest sessions in a runner, which lasts for one `planc` command."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Callable, Iterable, Iterator

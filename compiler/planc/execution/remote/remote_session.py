@@ -3,8 +3,6 @@
 It writes the session's progress lines and files where a local session would write them.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

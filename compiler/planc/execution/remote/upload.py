@@ -1,7 +1,5 @@
 """Transfer of the project's files to a runner. Only changed files are sent again."""
 
-from __future__ import annotations
-
 import os
 import stat
 from abc import ABC, abstractmethod

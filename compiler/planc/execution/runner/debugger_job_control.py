@@ -4,8 +4,6 @@ The session is a background process group. It cannot read from the terminal unti
 the foreground, as a shell does with its jobs.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from contextlib import suppress

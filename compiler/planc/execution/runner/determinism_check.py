@@ -5,8 +5,6 @@ The second run has its own process and another hash seed. Both runs write to the
 because nodes may print paths.
 """
 
-from __future__ import annotations
-
 import itertools
 import os
 import shutil

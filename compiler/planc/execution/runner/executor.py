@@ -7,15 +7,14 @@ runner of its backend. For example, `planc mutate` runs one job for each planted
         results = executor.map(executor.run, requests)
 """
 
-from __future__ import annotations
-
 import tempfile
 import threading
 from collections.abc import Callable, Iterable
 from contextlib import ExitStack, closing
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol, Self
+from typing import Protocol, Self
+lazy from concurrent.futures import ThreadPoolExecutor
 
 from planc.errors import UsageError
 from planc.execution.runner.debugger_job_control import Terminal
@@ -27,10 +26,8 @@ from planc.execution.runner.request import RunRequest
 from planc.execution.runner.result import RunResult
 from planc.execution.runner.session_launchers import launcher_for
 from planc_host.platform_support import runs_natively
-
-if TYPE_CHECKING:
-    from planc.execution.runner.run_watchdog import Cancel
-    from planc_host.shared_folder import SharedFolder
+lazy from planc.execution.runner.run_watchdog import Cancel, RunWatchdog
+lazy from planc_host.shared_folder import SharedFolder, new_shared_folder
 
 
 class RunsJobs(Protocol):
@@ -99,9 +96,6 @@ class Executor(ExitStack):
         )
         session.meanwhile = self._meanwhile
         if cancel is not None:
-            # A plain run needs neither this import nor those below, and counts every module.
-            from planc.execution.runner.run_watchdog import RunWatchdog
-
             session.on_tick = RunWatchdog(session, cancel).tick
         self._sessions.add(session)
         try:
@@ -115,7 +109,6 @@ class Executor(ExitStack):
         self, work: Callable[[Item], Outcome], items: Iterable[Item]
     ) -> list[Outcome]:
         """Call a function that runs jobs, for `threads` items at a time. Raises UsageError."""
-        from concurrent.futures import ThreadPoolExecutor
 
         def unless_stopped(item: Item) -> Outcome:
             self.check()
@@ -153,8 +146,6 @@ class Executor(ExitStack):
         # A job in a copy of the project has that copy's files to itself.
         if not (self.purpose.is_batch and has_nodes_here and request.root.absolute() == self._root):
             return None
-        from planc_host.shared_folder import SharedFolder, new_shared_folder
-
         with self._lock:
             if self._shared is None:
                 folder = new_shared_folder(self.threads)

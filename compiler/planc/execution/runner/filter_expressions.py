@@ -1,7 +1,5 @@
 """Evaluation of `-k` and `-m` expressions against scenarios that pytest did not collect."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 

@@ -1,13 +1,11 @@
 """Flake rates: how often each scenario failed in repeated runs, with a confidence interval."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from planc_runtime.results.confidence_intervals import wilson
 from planc_runtime.results.progress_messages import ScenarioResult
+lazy from planc_runtime.results.confidence_intervals import wilson
 
 
 @dataclass(frozen=True, slots=True)

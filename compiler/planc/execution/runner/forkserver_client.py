@@ -3,8 +3,6 @@
 The session of `planc run` cannot begin to load before this module has, so it imports little.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import socket
@@ -14,16 +12,13 @@ import threading
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, closing, contextmanager, nullcontext, suppress
 from pathlib import Path
+lazy from typing import IO
 
 from planc_host.startup_tuning import ONCE_OPTION, session_variables
 from planc_host.system_calls.messages import send_with_descriptors
 from planc_host.system_calls.processes import KILL
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from typing import IO
-
-    from planc.execution.runner.session_launchers import SessionProcess
+lazy from planc.execution.runner.session_launchers import SessionProcess
+lazy from planc_runtime.session.request import ForkRequest
 
 
 class ForkedProcess:
@@ -96,8 +91,6 @@ class ForkServer:
 
         The `descriptors` have the same numbers in the new process.
         """
-        from planc_runtime.session.request import ForkRequest
-
         read_fd, write_fd = os.pipe()
         message = ForkRequest(arguments, environment, descriptors).encode()
         status_pipe = open(read_fd, "rb", buffering=0)  # noqa: SIM115

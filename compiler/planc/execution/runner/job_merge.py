@@ -3,8 +3,6 @@
 The folders are only read. All checks come before the first write, and raise UsageError.
 """
 
-from __future__ import annotations
-
 import json
 import os
 from collections import Counter

@@ -1,7 +1,5 @@
 """The explanation for a job that has ended without the result of its scenario."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from planc.execution.runner.report_dir import LOG, log_tail

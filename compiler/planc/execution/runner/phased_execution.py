@@ -5,8 +5,6 @@ A phase is an expression over tags. It runs the matching scenarios that no earli
 Scenarios that match no phase run last. After a phase with a failure, no other phase starts.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
@@ -21,6 +19,11 @@ from planc.project.project import Compiled, Project
 from planc_host.written_files.listing import announce
 from planc_runtime.results.manifest import DID_NOT_RUN, PhaseSummary, read_manifest, record_phases
 from planc_runtime.results.progress_messages import OK_VERDICTS
+lazy from planc.pipeline.plan_discovery import find_plans
+lazy from planc.source.file import SourceFile
+lazy from planc.syntax.nodes import Ids
+lazy from planc.syntax.parser import parse
+lazy from planc.syntax.traversal import walk
 
 _CONTINUING = OK_VERDICTS | {"inconclusive"}
 """The verdicts after which the next phase starts."""
@@ -67,12 +70,6 @@ def _tags_in(phase: str) -> list[str]:
 
 def _tags_of(project: Project) -> Iterator[str]:
     """Yield the tags of all plans of a project, including plans with errors."""
-    from planc.pipeline.plan_discovery import find_plans
-    from planc.source.file import SourceFile
-    from planc.syntax.nodes import Ids
-    from planc.syntax.parser import parse
-    from planc.syntax.traversal import walk
-
     for path in find_plans(str(project.root), project.config, ())[0]:
         try:
             text = (project.root / path).read_text("utf-8-sig", "replace")

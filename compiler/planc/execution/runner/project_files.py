@@ -1,7 +1,5 @@
 """Selection of the files of a project that are sent to other hosts."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Collection

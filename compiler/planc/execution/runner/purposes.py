@@ -1,7 +1,5 @@
 """The table of what a job's purpose changes. All else is the same under every command."""
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import NamedTuple
 

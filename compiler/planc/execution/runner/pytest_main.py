@@ -2,11 +2,12 @@
 and exit.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 
+lazy import pytest
+
+from planc_host.dataclass_cache import cache_dataclasses
 from planc_host.startup_tuning import postpone_collections
 
 
@@ -17,8 +18,7 @@ def pytest_unconfigure() -> None:
 
 def main() -> None:
     postpone_collections()
-    import pytest
-
+    cache_dataclasses("session")
     pytest.hookimpl(tryfirst=True)(pytest_unconfigure)
     sys.exit(pytest.main(plugins=[sys.modules[__name__]]))
 

@@ -1,7 +1,5 @@
 """Supervision of one pytest process: start it, read its progress, forward interrupts, reap it."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal
@@ -11,6 +9,7 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import IO, Protocol
+lazy from tempfile import NamedTemporaryFile
 
 from planc.execution.runner.debugger_job_control import Terminal
 from planc.execution.runner.forkserver_client import EarlySession, ForkServer, take_early_session
@@ -31,6 +30,8 @@ from planc_host.system_calls.processes import (
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.session_ledger import secrets_in
 from planc_runtime.session.request import TERMINAL_VARIABLE
+lazy from planc_host.private_folders import remove_abandoned_folders
+lazy from planc_runtime.results.redaction import Redactor
 
 TICK = 0.2
 """Seconds between two calls of the observer while the process writes nothing."""
@@ -136,8 +137,6 @@ class PytestSession:
         result = RunResult(status, progress, time.monotonic() - start_time, self.stops > 0)
         if result.ended_abruptly and launcher_for(self.request.backend) is None:
             self._end_xdist_workers(process.pid)
-            from planc_host.private_folders import remove_abandoned_folders
-
             remove_abandoned_folders()
         return result
 
@@ -234,8 +233,6 @@ def _store_masked(output: IO[bytes], ledger: IO[bytes], log: IO[bytes]) -> None:
     output.seek(0)
     text = output.read()
     if secrets := secrets_in(ledger):
-        from planc_runtime.results.redaction import Redactor
-
         text = Redactor(secrets).masked(text)
     os.write(log.fileno(), text)
 
@@ -247,8 +244,6 @@ def _private_file() -> Iterator[tuple[IO[bytes], str]]:
         with open(os.memfd_create("planc"), "rb") as file:
             yield file, f"/proc/{os.getpid()}/fd/{file.fileno()}"
     else:
-        from tempfile import NamedTemporaryFile
-
         with NamedTemporaryFile(prefix="planc-") as named:
             yield named, named.name
 

@@ -2,8 +2,6 @@
 and scratch files.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -17,6 +15,7 @@ from planc_host.written_files.signatures import Output
 from planc_runtime.errors import PlancError
 from planc_runtime.results.report_outputs import OPTION, claim_for_run, replacing_outputs
 from planc_runtime.session.request import SessionRequest
+lazy from planc_host.temporary_folders import scratch_folder
 
 LOG = "pytest.log"
 _REQUEST = ".request.json"
@@ -90,8 +89,6 @@ def request_file(request: SessionRequest) -> Iterator[Path]:
 
 def scratch_dir(reports: Path, prefix: str) -> AbstractContextManager[Path]:
     """Provide a temporary folder, after removing those that killed processes have left."""
-    from planc_host.temporary_folders import scratch_folder
-
     return writable(scratch_folder(reports, prefix), reports)
 
 

@@ -1,12 +1,9 @@
 """Post-run pipeline that merges the scenario results, analyzes them and renders the reports."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import chdir, contextmanager, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc.errors import UsageError
 from planc.execution.runner.report_dir import as_usage_error
@@ -21,20 +18,25 @@ from planc_runtime.results.report_outputs import claim_for_run, outputs_of_run
 from planc_runtime.results.run_summary import RunSummary
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.results.write_errors import explain_write_errors
-
-if TYPE_CHECKING:
-    from planc_runtime.report import Analysis, Rerun, RunCoverage
-    from planc_runtime.results.carried_results import CarriedResult
+lazy from planc_runtime.report import (
+    Analysis,
+    Rerun,
+    RunCoverage,
+    analyze,
+    record_interruption,
+    render,
+)
+lazy from planc_runtime.report.html import compile_templates
+lazy from planc_runtime.results.carried_results import CarriedResult
 
 _CUT_OFF = "it was cut off before the first scenario"
 
 
 def preload() -> None:
     """Load what only the end of a run needs. Call it while the scenarios run on another CPU."""
-    import rich.console
-    import rich.table  # noqa: F401
-
-    from planc_runtime.report.html import compile_templates
+    # Nothing here uses these modules, but the end of the run does.
+    import rich.console  # noqa: PLC0415
+    import rich.table  # noqa: F401, PLC0415
 
     compile_templates()
     for record in (RunSummary, ScenarioSummary, GateResults, manifest.RunManifest, manifest.Job):
@@ -42,8 +44,6 @@ def preload() -> None:
 
 
 def _analyze(folder: Path) -> Analysis:
-    from planc_runtime.report import analyze
-
     return analyze(folder)
 
 
@@ -132,8 +132,6 @@ class RunReports:
 
     def render(self, gates: GateResults | None = None) -> None:
         """Store the gates, if there are any, and write the reports. Raises UsageError."""
-        from planc_runtime.report import render
-
         gates = gates if gates is not None and gates.gates else None
         with self._in_project(), explain_write_errors(self.folder):
             if gates is not None:
@@ -198,8 +196,6 @@ def _omitted(each: UnaffectedScenario) -> manifest.OmittedScenario:
 
 def _record_abrupt_end(reports: Path, status: int) -> None:
     """Give the unfinished scenarios the cause, which only the parent of pytest knows."""
-    from planc_runtime.report import record_interruption
-
     how = f"was killed by {signal_name(-status)}" if status < 0 else f"exited with status {status}"
     record_interruption(reports, f"pytest {how} before the scenario ended")
 

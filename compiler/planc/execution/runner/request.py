@@ -1,7 +1,5 @@
 """Data class with all settings that an executor needs to launch one pytest run."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from dataclasses import dataclass, field

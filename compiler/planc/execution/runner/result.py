@@ -1,7 +1,5 @@
 """Data types for the live progress and the final result of a test run."""
 
-from __future__ import annotations
-
 import signal
 from collections import Counter
 from collections.abc import Iterator, Sequence

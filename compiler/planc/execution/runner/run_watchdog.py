@@ -1,7 +1,5 @@
 """Watchdog that ends a job on request, and kills one of a batch that does not respond."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The index of tests with which a session applies `-k` before it imports their modules."""
 
-from __future__ import annotations
-
 import posixpath
 from pathlib import Path
 

@@ -1,16 +1,11 @@
 """Selection of the scenarios to run, by name, severity and change impact."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
 from planc.project.project import Compiled, CompiledPlan, CompiledScenario
 from planc_vocabulary.severities import SEVERITIES
-
-if TYPE_CHECKING:
-    from planc.execution.impact.affected_scenarios import Impact
+lazy from planc.execution.impact.affected_scenarios import Impact
 
 MARK = "::"
 

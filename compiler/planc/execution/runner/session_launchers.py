@@ -4,8 +4,6 @@ A command registers a launcher while it lasts. Every executor then uses it for t
 `planc run`, `planc mutate` and `planc hunt` share one implementation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Protocol

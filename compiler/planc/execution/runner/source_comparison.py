@@ -4,8 +4,6 @@ Builds and downloads leave files in a checkout, and they must not stop a merge. 
 always counts. An untracked one counts only if both sides have it. Neither does if a job wrote it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Set
 from itertools import combinations
 from pathlib import Path

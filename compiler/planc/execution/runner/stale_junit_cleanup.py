@@ -1,7 +1,5 @@
 """Removal of the JUnit files of deleted plans, which a CI server would otherwise collect."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The account of where the real time of a run went, kept from its progress messages."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -7,8 +7,6 @@ property remains untested. That is not an error of the plan, and it is correct f
 bug, so the reports point it out and leave the decision to the reviewer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path

@@ -4,8 +4,6 @@ A failure is an advisory if it needs a fault that the plan does not tolerate, or
 few trade-offs. Whatever these rules do not recognize is a finding.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 

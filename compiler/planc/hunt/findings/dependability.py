@@ -3,8 +3,6 @@
 A smaller plan may fail once by luck, and would then be useless as a regression test.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 MIN_FAILURES = 2

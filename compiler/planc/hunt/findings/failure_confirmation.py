@@ -5,8 +5,6 @@ time. Only its first replay does not depend on the time. Each stage has its own 
 `episode_confirmation`, `point_confirmation`, `schedule_confirmation`.
 """
 
-from __future__ import annotations
-
 import os
 from abc import ABC, abstractmethod
 from collections import defaultdict

@@ -8,8 +8,6 @@ a call to succeed, or cannot be evaluated. In the same run, a wait for a leader,
 test command belong to it too. An unexpected exit or a crash loop absorbs the outage of its run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -4,8 +4,6 @@ The symptom decides which finding a failure belongs to, and the cause decides wh
 needs another scenario. A saved scenario records its signature, so that later hunts recognize it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple

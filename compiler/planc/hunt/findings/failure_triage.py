@@ -4,8 +4,6 @@ A failure is saved and printed at once, unless a saved scenario has its symptom 
 runs that confirm it are queued. They precede any further search, and improve what has been saved.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ A scenario whose declarations contradict those of the others is kept in a furthe
 has shown that it still fails with declarations that fit.
 """
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The scenarios that earlier hunts have saved, and the failures of this hunt that they explain."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 

@@ -2,8 +2,6 @@
 step. Its user serializes the calls.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,22 +1,18 @@
 """The HTML report of a failed run."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 
 from planc_host.written_files.changes import copy_listed, discard_listed
 from planc_runtime.errors import PlancError
 from planc_runtime.results.summary import ScenarioSummary
+lazy from planc_runtime.report import analyze, read_run, render
 
 _NODE_DATA = "data"
 
 
 def render_report(run: Path | None, reports: Path, title: str, replay: str) -> Path | None:
     """Replace a report directory by that of one run, and return its page if that is possible."""
-    # Only a hunt that finds something needs the templates.
-    from planc_runtime.report import analyze, render
-
     if run is None or (summary := ScenarioSummary.find(run)) is None:
         return None
     discard_listed(reports)
@@ -36,6 +32,4 @@ def render_report(run: Path | None, reports: Path, title: str, replay: str) -> P
 
 def stored_run(reports: Path) -> Path | None:
     """Return the folder of the run from which `render_report` has made a report directory."""
-    from planc_runtime.report import read_run
-
     return next((each.folder for each in read_run(reports).scenarios), None)

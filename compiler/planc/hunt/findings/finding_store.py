@@ -1,7 +1,5 @@
 """The files in which `planc hunt` saves findings, and their reports."""
 
-from __future__ import annotations
-
 import os
 import re
 import textwrap

@@ -4,8 +4,6 @@ Each scenario has failed as a plan of its own. Joining must not change what any 
 is refused if two of them give one name different meanings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 

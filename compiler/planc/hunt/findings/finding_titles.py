@@ -1,7 +1,5 @@
 """The titles in a finding: the promise that it tests, and the occasion of each scenario."""
 
-from __future__ import annotations
-
 from planc.hunt.trials.trial import Trial
 from planc.hunt.trials.trial_result import TrialViolation
 from planc.syntax import nodes as n

@@ -1,7 +1,5 @@
 """Narrowing of a power cut to the files whose loss is enough to make a finding fail."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any

@@ -3,8 +3,6 @@
 A shrunk finding has no more clients than the plan, or says that it is not fully shrunk.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

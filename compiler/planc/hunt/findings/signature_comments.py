@@ -8,8 +8,6 @@ symptoms if they differ from those of the heading:
     # Cause: db restarts; faults: restart
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

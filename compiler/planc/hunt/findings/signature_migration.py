@@ -3,8 +3,6 @@
 This is the part of `planc_formats.migrations` that needs the syntax tree of a plan.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """What a saved failure means for a hunt: a finding, an advisory, a known bug or accepted."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 from planc.hunt.findings.finding_store import Finding

@@ -7,8 +7,6 @@ belong to that exit while the node stays down. Once the node runs again, the che
 their whole bound.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The episodes of a team's own actions: each alone, and then with a fault in the middle."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ follows, no client sees its data. An episode that has its own cluster therefore 
 steps, because no later incident changes its leader.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from planc.hunt.incidents.open_ended_steps import can_await

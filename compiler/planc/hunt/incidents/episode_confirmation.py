@@ -1,7 +1,5 @@
 """Confirmation of a failed episode: the search for the fewest episodes that fail a new cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 A violation ends its cluster. The episodes that it has left untried or undecided go to new ones.
 """
 
-from __future__ import annotations
-
 import math
 import threading
 from collections import Counter

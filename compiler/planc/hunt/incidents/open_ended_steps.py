@@ -1,7 +1,5 @@
 """The statements of an episode that awaits an event, so that its load has no fixed duration."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from planc.hunt.plans.syntax_node_helpers import names_in

@@ -3,8 +3,6 @@
 They draw nothing at random, so no seed can miss them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """The result of a hunt's opening: a matrix of incidents by clusters, with the recovery times."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Reader of the result of each episode, or random schedule, in a run that has several."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The stages of a hunt that run incidents: the opening, and the longer incidents after it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The episodes that only repeat what a scenario of the plan does. A hunt tries them last."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc.hunt.scenarios.base_scenario import BaseScenario

@@ -4,8 +4,6 @@ A scenario can start a cluster that its plan cannot name, because `use` does not
 of a library's own libraries. A generated plan then needs a `use` that the original plan lacks.
 """
 
-from __future__ import annotations
-
 import posixpath
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Printer that turns a generated test case of `planc hunt` into the source text of a plan."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

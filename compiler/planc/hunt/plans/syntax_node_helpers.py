@@ -2,8 +2,6 @@
 generates.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterator
 

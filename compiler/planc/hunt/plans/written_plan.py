@@ -5,8 +5,6 @@ the rest: waits, targets such as the leader, several loads, and the blocks of li
 module edits the plan's own text. Loops over faults are unrolled first, so that each pass can go.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """A trial at a point with all that a plan needs to repeat it, and the text of its fault."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import IntEnum

@@ -1,7 +1,5 @@
 """The statement of which failure points a hunt has tried, and of what it could not see or try."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """What the hunts of one corpus tell each other about the trials at failure points."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from planc.hunt.corpus_progress import Progress, trial_key

@@ -8,8 +8,6 @@ suspicion, it is first repeated on new clusters, and then with whole waits. If a
 only because the start left files unsynced, the later trials start from a flushed disk.
 """
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 import threading

@@ -1,7 +1,5 @@
 """What the points stage knows about one subject, and the tasks that threads run for it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from random import Random
 

@@ -1,7 +1,5 @@
 """What the result of a run means for its trials, and for the trials like them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc.hunt.points.job import Job

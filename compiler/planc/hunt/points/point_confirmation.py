@@ -2,8 +2,6 @@
 runs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.hunt.findings.failure_confirmation import PASSING_SHARE, Confirmation

@@ -1,7 +1,5 @@
 """The page and the JUnit file that report on a hunt's failure points."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The search for the smallest plan that repeats a failure at a point on a new cluster."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace

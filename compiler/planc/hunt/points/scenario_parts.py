@@ -7,8 +7,6 @@ then change its record. That workload stays out of the operation's trials, and t
 `of` in those of the flow and of the whole load.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace

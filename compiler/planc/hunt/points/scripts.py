@@ -1,7 +1,5 @@
 """The scenarios of the points stage: the run that traces a subject, and a trial as its own plan."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace

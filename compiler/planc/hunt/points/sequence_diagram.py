@@ -1,7 +1,5 @@
 """A sequence diagram of one operation across the services, with the outcome at each point."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from html import escape
 

@@ -4,8 +4,6 @@ A `Job` holds what is known about one subject. A `Task` is one cluster on which 
 of that job's trials.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The operations, loads and starts whose failure points a hunt explores."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 

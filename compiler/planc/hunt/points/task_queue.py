@@ -4,8 +4,6 @@ Traces come first, then the trials with a head start, then one trial at each poi
 other faults. Within one such sweep the subjects take turns, and each begins with its rarest point.
 """
 
-from __future__ import annotations
-
 import math
 import threading
 from collections.abc import Callable, Iterator, Sequence

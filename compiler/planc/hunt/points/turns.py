@@ -1,7 +1,5 @@
 """When the failure points get a thread in a hunt, and their share of its time."""
 
-from __future__ import annotations
-
 import math
 import time
 

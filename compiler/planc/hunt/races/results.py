@@ -1,7 +1,5 @@
 """What the runs of `explore together` have tried and found in a hunt."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import NamedTuple
 

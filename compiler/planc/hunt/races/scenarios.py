@@ -1,7 +1,5 @@
 """The scenarios with `explore together`, which a hunt runs as they are written."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

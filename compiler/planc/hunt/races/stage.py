@@ -3,8 +3,6 @@
 The engine repeats an alarm and reduces it to two calls, so no finding needs the hunt's triage.
 """
 
-from __future__ import annotations
-
 import math
 import os
 import threading

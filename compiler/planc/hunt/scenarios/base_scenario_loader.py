@@ -5,8 +5,6 @@ Invariants across services that the plan has in a `together` stay concurrent aft
 where they take their whole bound.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Expansion of a parametrized scenario (`cases`, or `for` after its title) into plain scenarios."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from contextlib import suppress

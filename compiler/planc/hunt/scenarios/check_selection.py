@@ -1,7 +1,5 @@
 """Explanation of which checks of a scenario `planc hunt` evaluates, and why it omits the others."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 

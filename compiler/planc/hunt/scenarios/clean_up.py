@@ -1,7 +1,5 @@
 """The `after scenario` of a base scenario, which each trial runs for the steps that it has."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

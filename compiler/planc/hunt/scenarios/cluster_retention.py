@@ -4,8 +4,6 @@ A scenario starts only the clusters that it names. Without these statements, a t
 cluster that the system needs, and the generated faults could not name its nodes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from planc import model as m

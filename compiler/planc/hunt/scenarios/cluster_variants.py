@@ -4,8 +4,6 @@ configurations of the same services.
 The same load finds different bugs on a small cluster, or on one with a short log.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 

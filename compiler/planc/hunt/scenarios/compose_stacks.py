@@ -1,7 +1,5 @@
 """Adapters that carry a plan's Compose stacks over to the trials of `planc hunt`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

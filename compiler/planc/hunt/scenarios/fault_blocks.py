@@ -5,8 +5,6 @@ A hunt replaces faults, so it would lose those steps along with their block.
 An `eventually` in such a block that comes before the load is awaited, and not checked.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from planc import model as m

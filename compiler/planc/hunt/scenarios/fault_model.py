@@ -4,8 +4,6 @@ inject.
 A finding should be a bug, so a hunt starts with the faults that the services are meant to tolerate.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

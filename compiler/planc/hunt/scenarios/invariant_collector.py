@@ -6,8 +6,6 @@ and it refers to nothing but one cluster. A hunt checks it on every cluster of t
 For example, a load that was written to detect lost writes then also detects two leaders in a term.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 

@@ -4,8 +4,6 @@ A hunt raises the bounds of `appears` and `agrees with`, so that a slow recovery
 everything has arrived, it watches only as long as the plan would have.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc.hunt.plans.syntax_node_helpers import seconds_of

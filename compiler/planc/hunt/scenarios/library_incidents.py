@@ -1,7 +1,5 @@
 """The incidents that a scenario injects by calling the library `planc/incidents`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

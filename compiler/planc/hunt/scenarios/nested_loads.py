@@ -6,8 +6,6 @@ The pass through a loop is its first round. For a `when`, the hunt waits until t
 the branch with the load.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from planc import model as m

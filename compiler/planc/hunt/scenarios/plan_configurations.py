@@ -1,7 +1,5 @@
 """Expansion of a plan with configurations into plain plans, whose parameters are `let`s."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -4,8 +4,6 @@ The operations use the workload's first keys in turn, so that a write replaces a
 size A..B`, it replaces the largest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ Checks of the history always remain valid. A check after the load remains valid 
 nodes agree or that nothing is wrong. It does not if it states how much happened, or to which node.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from itertools import pairwise, takewhile
 

@@ -1,7 +1,5 @@
 """Arrangement of the steps of a base scenario whose workloads include test commands (suites)."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 

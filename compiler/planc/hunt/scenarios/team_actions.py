@@ -4,8 +4,6 @@ An action is what an operator does: a request besides those of the load, a comma
 the start of a spare node. It may stop nodes and delete their files. A hunt cannot invent any.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

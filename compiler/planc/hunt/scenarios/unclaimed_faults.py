@@ -1,7 +1,5 @@
 """The faults that `planc hunt` tries although the plans do not claim to tolerate them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 

@@ -4,8 +4,6 @@ A hunt needs the real result of each check. A finding that inherited a mark woul
 anyone had seen it, and a marked check that holds in a finding would fail that finding forever.
 """
 
-from __future__ import annotations
-
 from planc.cache import Inputs
 from planc.source.load import from_text
 from planc.syntax import nodes as n

@@ -1,7 +1,5 @@
 """The generated faults that a backend lacks on every host, according to its capability table."""
 
-from __future__ import annotations
-
 from planc.vocabulary.backends import BACKENDS
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.hunt_faults import GENERATED_KINDS, INCIDENT_KINDS

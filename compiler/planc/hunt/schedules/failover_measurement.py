@@ -1,7 +1,5 @@
 """Measurement of a cluster's leader failover from the events of a calibration run."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ All times are whole milliseconds and appear unchanged in the printed plan, so th
 edit and replay a schedule.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

@@ -8,8 +8,6 @@ To add a strategy, write its function, describe it with a `Strategy`, and list i
 `applicable_strategies`. This changes the schedules that existing seeds generate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from random import Random

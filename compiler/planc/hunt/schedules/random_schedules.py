@@ -1,7 +1,5 @@
 """Generator of plain random fault schedules, the baseline with which strategies are compared."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from random import Random
 

@@ -2,8 +2,6 @@
 hunt`.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from random import Random

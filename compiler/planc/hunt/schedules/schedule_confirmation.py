@@ -5,8 +5,6 @@ checks that at each step, so that Ctrl-C keeps the progress. A hunt has less tim
 the result.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import suppress

@@ -3,8 +3,6 @@
 Each base scenario gets a schedule before any gets a second random one.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Sequence
 from random import Random

@@ -1,7 +1,5 @@
 """The stage of a hunt that runs random schedules."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ Each is followed by the scenario's checks. The plan has the tag `in-rounds`, so 
 as they hold, and the first violation ends the run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -6,8 +6,6 @@ one is slow, so a schedule visits several different targets. Faults overlap, bec
 survives each of two faults may still lose what it was retrying during the first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from random import Random

@@ -1,7 +1,5 @@
 """Store for the schedules of `planc hunt` that did not pass."""
 
-from __future__ import annotations
-
 import shutil
 import textwrap
 import threading

@@ -6,8 +6,6 @@ with their intervals, and varies when they begin relative to the faults.
 Outside a stack, an upgrade counts as one node that is down.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from random import Random
 

@@ -8,8 +8,6 @@ confirmations, the points and the other stages each get one cluster whatever the
 six random schedules share a cluster, unless it has a leader or the scenario changes it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Executor that runs the generated test cases of `planc hunt` on the workers of a Dask cluster."""
 
-from __future__ import annotations
-
 import atexit
 import threading
 import time

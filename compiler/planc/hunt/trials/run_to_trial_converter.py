@@ -2,8 +2,6 @@
 has either the scenario's own statements, or the recorded faults at fixed times.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from math import ceil

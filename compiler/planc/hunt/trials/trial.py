@@ -2,8 +2,6 @@
 and a seed.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import NamedTuple
 

@@ -2,8 +2,6 @@
 on this host.
 """
 
-from __future__ import annotations
-
 import posixpath
 import shutil
 import threading
@@ -52,6 +50,7 @@ from planc_runtime.results.failure_points import Exploration
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session.request import ANY_CHECK
 from planc_vocabulary.module_header import read_module
+lazy from planc_runtime.report import read_run
 
 _TRIAL_FILE = "hunt.plan"
 """The file name under which an unsaved trial is compiled."""
@@ -127,8 +126,6 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
 
         `seconds` gives the time for its trials, once it is the scenario's turn.
         """
-        from planc_runtime.report import read_run  # Only this stage needs the report package.
-
         plan, admission = scenario.plan, self._admission
         assert admission is not None
         request = self._compiled(plan, plan.path, planted_bug)

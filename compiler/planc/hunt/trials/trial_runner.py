@@ -1,7 +1,5 @@
 """Runs the trials of all stages within the hunt's budget, and counts their results."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import Counter

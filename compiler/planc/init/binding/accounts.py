@@ -1,7 +1,5 @@
 """The sign-ups and logins of a recording, and the session to which each request belongs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

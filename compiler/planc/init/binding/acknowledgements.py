@@ -4,8 +4,6 @@ Many APIs report a failure with status 200. A healthy system shows no failure to
 response counts as a success only if it resembles the known ones.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ Whatever appears in a response and again in a later request becomes a variable, 
 becomes a unique value. Both are proposals: a slot keeps its other options, and replays decide.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode
 from collections import Counter

@@ -1,7 +1,5 @@
 """Decoding of a recorded request's body into the values from which a plan encodes it again."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable

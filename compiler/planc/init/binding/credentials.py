@@ -3,8 +3,6 @@
 Probes find them whatever their names. The names here are a second guard, which needs no probe.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable

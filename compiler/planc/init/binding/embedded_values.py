@@ -4,8 +4,6 @@ A parser would lose the spelling of the rest, which a replay must send as it was
 escapes too, so a plan can put it back without knowing the language.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

@@ -4,8 +4,6 @@ A replacement depends on the length and the kind of a word, and on how many such
 It is no hash, from which a short secret could be recovered.
 """
 
-from __future__ import annotations
-
 import itertools
 import random
 import re

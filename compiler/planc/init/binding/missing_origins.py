@@ -3,8 +3,6 @@
 The live responses have what the recorded ones lack, so a value is sought there by its name.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The nouns in paths and field names, which tell the id of a board from the id of a card."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -4,8 +4,6 @@ A recording shows which values later requests need, and `offers` finds their pla
 `ids` and `tokens` propose places by their names.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import time

@@ -4,8 +4,6 @@ A short value such as `1` is bound only if the nouns match, as in `board_id` and
 if it is in the place of an id.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

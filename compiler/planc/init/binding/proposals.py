@@ -4,8 +4,6 @@ They are guesses from names and from equal values. Only a replay can tell the id
 1, so a slot keeps all of its options.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b64encode
 from collections.abc import Iterator, Sequence

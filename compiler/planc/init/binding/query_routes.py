@@ -1,7 +1,5 @@
 """The fields of a query that belong to the route, as in `/?controller=Task&action=save`."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Sequence

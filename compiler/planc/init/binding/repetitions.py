@@ -1,7 +1,5 @@
 """Folding of the steps that a recording has several times, such as two notes or two logins."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from planc.init.binding.steps import (

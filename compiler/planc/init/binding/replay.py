@@ -1,7 +1,5 @@
 """Replay of bound requests, as the client of a plan would send them."""
 
-from __future__ import annotations
-
 import random
 import re
 import time

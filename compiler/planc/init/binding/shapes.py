@@ -1,7 +1,5 @@
 """The shapes of recorded values, and templates for unique values that look like what was typed."""
 
-from __future__ import annotations
-
 import re
 import time
 from datetime import date

@@ -1,7 +1,5 @@
 """Bound requests: recorded requests whose values say where a replay gets them from."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """Syntax nodes for templates, in which a mark of `request_templates` stands for a unique number."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 

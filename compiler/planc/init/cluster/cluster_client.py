@@ -1,7 +1,5 @@
 """The lines of a cluster's first plan that depend on its protocol: the client and the status."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from enum import StrEnum

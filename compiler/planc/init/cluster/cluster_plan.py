@@ -4,8 +4,6 @@ Whatever the options do not say is the unknown name `TODO`, so the plan does not
 user has described the API.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The ports of a cluster's first plan: those that planc numbers, and those of a configuration."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The scenarios of a cluster's first plan, each with the promises that it tests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Proposals for a sign-up and a login, which the survey keeps if they unlock an operation."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Sequence

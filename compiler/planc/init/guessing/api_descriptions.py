@@ -1,12 +1,12 @@
 """Retrieval of the OpenAPI description that a running service publishes."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 from urllib.parse import urljoin
+
+lazy import yaml
 
 from planc.analysis.expressions.schema_file_loader import parse_yaml
 from planc.init.guessing.path_search import PathProbe
@@ -47,8 +47,6 @@ def _places(probe: PathProbe, prefix: str) -> Iterator[str]:
 
 
 def _parsed(text: str) -> Any:
-    import yaml
-
     try:
         if embedded := _EMBEDDED.search(text):
             return json.JSONDecoder().raw_decode(text, embedded.end())[0]

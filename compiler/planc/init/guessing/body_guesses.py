@@ -1,7 +1,5 @@
 """Guesses at the body of a write, for a service that has no API description."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

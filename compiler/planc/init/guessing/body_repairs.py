@@ -1,7 +1,5 @@
 """Correction of a request body from the validation errors with which a server rejects it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Reader of the example requests in a project's documents, scripts and API collections."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

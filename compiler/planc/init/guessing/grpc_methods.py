@@ -3,8 +3,6 @@
 It needs the extra `grpc`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

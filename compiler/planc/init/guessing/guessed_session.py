@@ -3,8 +3,6 @@
 It keeps the requests that succeed. Later stages find out what they do, as for any recording.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Reader of the links, scripts and forms of a page."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from planc_runtime.plan.html.elements import Document, Element

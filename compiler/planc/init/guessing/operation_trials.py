@@ -1,7 +1,5 @@
 """The survey's requests to one entry point, with the status that each operation got."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator, Sequence
 

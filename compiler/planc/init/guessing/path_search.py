@@ -1,7 +1,5 @@
 """Search for the paths that a server answers, among those of its pages and its source code."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Search for the form in which a write succeeds, and for the id by which its record is read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import product

@@ -4,8 +4,6 @@ Paths, fields and gRPC methods name a kind of record alike. `/boards/{id}`, `boa
 `GetBoard` all have the noun "board".
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import replace

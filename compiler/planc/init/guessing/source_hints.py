@@ -4,8 +4,6 @@ The patterns fit the common frameworks of many languages, and match much else. T
 because only what the running stack accepts reaches the plan.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The survey as a whole: finds a stack's entry points, and records a session at each."""
 
-from __future__ import annotations
-
 import pickle
 import time
 from collections.abc import Collection, Iterator, Sequence
@@ -35,6 +33,7 @@ from planc.init.starting.survey_exchange import dumps
 from planc_formats.compose.stack import plan_name
 from planc_formats.json_schema import Document
 from planc_host.node_networks import NodeNetworks, running_nodes
+lazy from planc.init.guessing.grpc_methods import GrpcSender
 
 _SECONDS_PER_ENTRY = 240.0
 """The time after which a sender gives up. The trials end sooner by themselves."""
@@ -113,8 +112,6 @@ class StackSurvey:
                 "if it serves gRPC, install planc's extra `grpc` and generate the plan again"
             )
             return
-        from planc.init.guessing.grpc_methods import GrpcSender
-
         address, deadline = self._addresses[entry.service], time.monotonic() + _SECONDS_PER_ENTRY
         with closing(GrpcSender(address, entry.entry_point, deadline)) as sender:
             self._try(entry, sender, {}, list(sender.candidates()))

@@ -3,8 +3,6 @@
 It turns a proposed request into the exchanges that a person would have recorded.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace

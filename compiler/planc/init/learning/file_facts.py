@@ -1,7 +1,5 @@
 """Guesses about a stack from its files, for a host on which it cannot be started."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path

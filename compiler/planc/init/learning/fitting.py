@@ -5,8 +5,6 @@ already found where its other ids come from. A write that needs more, such as a 
 another role, is left out.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack

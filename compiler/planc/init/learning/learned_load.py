@@ -1,7 +1,5 @@
 """A learned load: the writes that a load can repeat, and the reads and rows that show each one."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace

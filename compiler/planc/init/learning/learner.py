@@ -1,7 +1,5 @@
 """The learning of one session's writes against a fresh system, phase by phase."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Sequence
 

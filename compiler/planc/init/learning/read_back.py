@@ -4,8 +4,6 @@ The application may be broken already, so a read must not depend on having been 
 replays. The record of the first replay is never read before it has settled, so no cache has it.
 """
 
-from __future__ import annotations
-
 import html
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Search for the list that shows the records of a write, once a burst has filled its first page."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ Between them the scenario pauses the workers, so that what a job does can be sep
 its request does.
 """
 
-from __future__ import annotations
-
 import pickle
 import time
 from collections.abc import Callable, Sequence
@@ -27,6 +25,7 @@ from planc.init.starting.stack_facts import has_containers
 from planc.init.starting.survey_exchange import dumps, progress_file
 from planc_formats.compose.stack import Stack
 from planc_host.node_networks import NodeNetworks, running_nodes
+lazy from planc.init.guessing.grpc_methods import GrpcSender
 
 _QUIET_SECONDS = 1.0
 """Seconds without requests, after which only lasting connections are still open."""
@@ -69,8 +68,6 @@ class _Learning:
         if (address := self._networks.addresses.get(entry_point.service)) is None:
             return Answer(0)
         if request.method == GRPC:
-            from planc.init.guessing.grpc_methods import GrpcSender
-
             if entry_point not in self._grpc:
                 sender = GrpcSender(address, entry_point, time.monotonic() + _MAX_SECONDS)
                 self._grpc[entry_point] = self._closing.enter_context(closing(sender)).exchange

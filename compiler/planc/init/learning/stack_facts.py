@@ -1,7 +1,5 @@
 """What `planc init` knows about a stack, from running it or else from its files."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from planc.init.learning.learned_load import LearnedLoad, Write

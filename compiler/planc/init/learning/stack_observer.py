@@ -1,7 +1,5 @@
 """The scenarios in which `planc init` guesses a stack's requests, and learns from a recording."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice

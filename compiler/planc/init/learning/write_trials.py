@@ -3,8 +3,6 @@
 All writes go through each phase together, because most of the time is spent waiting for quiet.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Printer of the client that sets an application up and logs in, once in each scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc.init.binding.steps import BoundRequests, Given, Step

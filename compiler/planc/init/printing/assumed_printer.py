@@ -1,7 +1,5 @@
 """Printer of the client for requests that come from a project's files, and were never sent."""
 
-from __future__ import annotations
-
 from planc.init.binding.template_nodes import numbered_text, numbered_value
 from planc.init.learning.stack_facts import AssumedApi
 from planc.init.printing.draft import Client, Draft, Probe, Workload

@@ -1,7 +1,5 @@
 """Printer of the checks on one write: its footprint, and what the API shows of it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import reduce
 

@@ -1,7 +1,5 @@
 """The parts of a generated plan other than its scenarios, as plan text."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The values that go from one operation of a flow to another, and their names."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from planc.init.binding.steps import (

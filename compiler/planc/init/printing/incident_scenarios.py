@@ -1,7 +1,5 @@
 """Printer of the scenarios in which the incidents of `planc/incidents` happen to a stack."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

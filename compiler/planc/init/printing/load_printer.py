@@ -1,7 +1,5 @@
 """Printer of a learned load, with its probes and its checks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

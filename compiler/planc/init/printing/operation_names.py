@@ -1,7 +1,5 @@
 """Names for operations and values in the application's own words, such as `create_order`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

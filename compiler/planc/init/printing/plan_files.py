@@ -1,7 +1,5 @@
 """The files of a learned plan: its scenarios, the library with its requests, and its checksums."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Statement of what a generated plan checks and what it does not, with what to do about that."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 

@@ -8,8 +8,6 @@ own read must show the write and the end of its job, and so must the list if it 
 records.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

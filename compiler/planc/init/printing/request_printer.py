@@ -1,7 +1,5 @@
 """Syntax nodes for one step's request, and for the values that a plan takes from its response."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass

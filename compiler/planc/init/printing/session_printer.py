@@ -1,7 +1,5 @@
 """Printer of the clients of one learned load, with the operations and flows at each port."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

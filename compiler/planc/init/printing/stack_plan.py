@@ -1,7 +1,5 @@
 """Printer of the plan for a stack: what was learned about its writes, under the usual incidents."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from planc.init.learning.stack_facts import StackFacts

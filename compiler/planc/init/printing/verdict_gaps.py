@@ -3,8 +3,6 @@
 Each gap becomes an `expect reached` line, which keeps the generated scenario from passing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.init.learning.stack_facts import StackFacts

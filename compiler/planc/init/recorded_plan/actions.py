@@ -4,8 +4,6 @@ The submission of a form includes the page with that form. A page that a redirec
 action. A further replay shows whether the application accepts the requests that remain.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Sequence
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """Printer of the clients and the calls of a recorded plan."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack

@@ -4,8 +4,6 @@ A date also keeps its weekday, because a service may be closed on others. The da
 is an exception: it stands for "today".
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta

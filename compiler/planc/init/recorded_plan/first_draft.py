@@ -1,7 +1,5 @@
 """The requests before any replay. Each value is as recorded, unless the server has made it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -5,8 +5,6 @@ each table has ids of its own, so a request works only if its ids have the right
 origin that is tried has the same value in the ordinary replay, so no choice can break that.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack

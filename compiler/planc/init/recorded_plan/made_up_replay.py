@@ -4,8 +4,6 @@ A request is first sent with everything made up. If it is refused, it gets more 
 recorded values. If it is refused with all of them, the cause is a value of an earlier request.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 

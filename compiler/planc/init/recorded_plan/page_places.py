@@ -4,8 +4,6 @@ A pattern such as `<td>\\n  (\\d+)` breaks with any change of the template. The 
 `td.number` names the same place.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

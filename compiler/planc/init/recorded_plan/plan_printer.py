@@ -1,7 +1,5 @@
 """Printer of a recorded plan: one scenario, whose one block has the calls and incidents."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

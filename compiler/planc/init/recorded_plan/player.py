@@ -1,7 +1,5 @@
 """The sending of a recording's requests, and the way back to any earlier moment of a replay."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Collection, Sequence

@@ -1,7 +1,5 @@
 """What becomes of each recorded value: it is made up, it remains, or it is a secret."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64encode
 from collections.abc import Collection, Sequence

@@ -1,7 +1,5 @@
 """The services that the recorded writes reach, as the connections between them show."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

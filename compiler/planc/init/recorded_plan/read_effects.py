@@ -3,8 +3,6 @@
 A run tests any other such `GET` as a write, so the plan has a line for each of these.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 

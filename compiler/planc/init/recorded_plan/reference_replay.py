@@ -1,7 +1,5 @@
 """The replay with the recorded values. It shows what each request must do with made-up ones."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from planc.init.binding.credentials import LONG

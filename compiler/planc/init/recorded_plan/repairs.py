@@ -1,7 +1,5 @@
 """The changes that may make a refused request work, because a recording does not show all."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """A recording, with what its replays have shown about each request."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 from enum import Enum, auto

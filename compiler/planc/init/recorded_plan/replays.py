@@ -1,7 +1,5 @@
 """The replays of a recording against a running stack, which show what each request needs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from functools import partial

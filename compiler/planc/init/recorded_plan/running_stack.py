@@ -1,7 +1,5 @@
 """The stack against which a recording is replayed: its ports, and the states of its tables."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The use of a running stack for a recorded plan: the recording, and then its replays."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The jobs that are too slow for a run to await by itself, so that a plan names them."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from math import ceil

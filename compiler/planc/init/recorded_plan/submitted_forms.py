@@ -1,7 +1,5 @@
 """The form with which a recorded write was sent: its page, its button and its hidden fields."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The users of a recording, who are distinguished by the cookies that they send back."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc.init.binding.offers import Page

@@ -1,7 +1,5 @@
 """The places of a value in earlier responses, which are found without regard to any name."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 

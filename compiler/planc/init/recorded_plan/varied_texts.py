@@ -4,8 +4,6 @@ A service refuses a second project with one name, and ignores a second equal tag
 texts, no trial would overlap two different ones, or reach a quota.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack
 

@@ -1,7 +1,5 @@
 """Decoding of recorded bodies as the client of plans does it, within a limit of size."""
 
-from __future__ import annotations
-
 from email.message import Message
 
 from planc.init.recording.exchanges import Headers, header

@@ -3,8 +3,6 @@
 For example, API tests that empty `localhost:5432` before each test empty the stack's database.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from planc.init.recording.entry_points import published_ports

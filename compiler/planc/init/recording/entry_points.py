@@ -4,8 +4,6 @@ Among origins that are not on loopback, the site of the pages wins over other si
 with the writes serves no pages, a service that depends on a database is preferred.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """A recording: the requests that an application got, each with its response."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 

@@ -1,7 +1,5 @@
 """The container of a HAR file: its JSON, and the bodies that Playwright stores next to it."""
 
-from __future__ import annotations
-
 import gzip
 import io
 import json

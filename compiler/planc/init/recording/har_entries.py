@@ -1,7 +1,5 @@
 """Reader of one entry of a HAR file, in the dialects of browsers, Playwright and mitmproxy."""
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Callable, Iterator

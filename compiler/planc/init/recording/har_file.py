@@ -1,7 +1,5 @@
 """Recordings from HAR files. Reading one opens no connection."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The private copy of a project's last live recording, which is next to its secrets."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 from dataclasses import astuple, replace

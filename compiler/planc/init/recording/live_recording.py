@@ -1,7 +1,5 @@
 """Recordings of a person's or a command's requests to a stack in a test network."""
 
-from __future__ import annotations
-
 import http.client
 import re
 import time

@@ -4,8 +4,6 @@ Whatever `planc init` sends goes through the runtime's encoder, parser and cooki
 that works while it learns therefore works in the plan that it prints.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The ports on loopback at which a live recording listens."""
 
-from __future__ import annotations
-
 import errno
 import socket
 import sys

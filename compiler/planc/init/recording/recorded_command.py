@@ -1,7 +1,5 @@
 """The command whose traffic is recorded, such as a team's API tests."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

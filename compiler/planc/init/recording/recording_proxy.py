@@ -1,7 +1,5 @@
 """Reverse proxy on loopback, which reports each request that it forwards to a stack."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import socket

@@ -1,7 +1,5 @@
 """Choice of where the recording comes from: HAR files, a command, an earlier call or a person."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 from dataclasses import dataclass

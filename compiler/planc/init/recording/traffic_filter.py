@@ -1,7 +1,5 @@
 """Selection of the recorded traffic that is worth a replay, for HAR files and live recordings."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The variables that lead a service to a bundled server, and the login that the server needs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -3,8 +3,6 @@
 They are only a proposal, and a wrong one costs the user a flag, so the rules stay few.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

@@ -6,8 +6,6 @@ Otherwise any status below 500 shows the service ready, and for a port without H
 connection does.
 """
 
-from __future__ import annotations
-
 import pickle
 import time
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The command of a container image, as a shell line for the project's root."""
 
-from __future__ import annotations
-
 import json
 import posixpath
 import re

@@ -1,7 +1,5 @@
 """Printer of the library that says how a service and its databases start."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator, Mapping, Sequence

@@ -3,8 +3,6 @@
 `--setup 'seed --password Walnut-7'` becomes `setup "seed --password {env.APP_PASSWORD}"`.
 """
 
-from __future__ import annotations
-
 import html
 import json
 import re

@@ -3,8 +3,6 @@
 One survey, one learner and one printer then serve both.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The options that a repository's own files suggest."""
 
-from __future__ import annotations
-
 import posixpath
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tolerant reading of a repository's files, where whatever cannot be read counts as empty."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import re

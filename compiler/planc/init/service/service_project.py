@@ -1,7 +1,5 @@
 """Selection of the files that `planc init` adds for a service that starts from a command."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 from collections.abc import Callable, Iterator, Mapping, Sequence

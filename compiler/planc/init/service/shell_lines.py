@@ -1,7 +1,5 @@
 """Whether a declared shell line can run in a repository, judged from its files alone."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """How a service starts, as the options of `planc init` say it."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Mapping, Sequence

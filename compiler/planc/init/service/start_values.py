@@ -1,7 +1,5 @@
 """Values for the variables that example settings leave open, so that the service can start."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The bundled servers for `--with`, and the variables that connect a service to them."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, field

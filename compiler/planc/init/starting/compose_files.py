@@ -1,7 +1,5 @@
 """Search for the Compose files that `planc init` writes a plan for."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Classification of the services that exit while a stack is observed."""
 
-from __future__ import annotations
-
 import re
 
 from planc_formats.compose.stack import StackService, plan_name

@@ -1,7 +1,5 @@
 """A stack that stays up while `planc init` records and replays requests."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from planc.init.starting.stack_names import StackNames

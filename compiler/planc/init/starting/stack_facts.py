@@ -1,7 +1,5 @@
 """What the description of a stack says about it, before it starts."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from planc_formats.compose.stack import Stack

@@ -1,7 +1,5 @@
 """The names in a generated plan that uses a stack."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 from planc.vocabulary.keywords import TARGET_WORDS

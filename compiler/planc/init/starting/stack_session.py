@@ -1,7 +1,5 @@
 """Runner of a scenario that `planc init` needs for itself, on a fresh stack."""
 
-from __future__ import annotations
-
 import copy
 import os
 import shutil

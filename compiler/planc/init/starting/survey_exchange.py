@@ -1,7 +1,5 @@
 """The pickles that go to the survey and come back, for a session that may be in a runner."""
 
-from __future__ import annotations
-
 import dataclasses
 import enum
 import io
@@ -12,6 +10,7 @@ from pathlib import Path, PurePath
 from typing import Any
 
 from planc.execution.runner.session_launchers import launcher_for
+lazy from planc.execution.remote.container_engine.host_paths import in_runner
 
 _BUILTINS = ("range", "set", "frozenset", "bytearray", "complex")
 
@@ -20,8 +19,6 @@ def session_path(path: PurePath) -> PurePath:
     """Return the path under which the session finds a file of the project."""
     if launcher_for("docker") is None:
         return path
-    from planc.execution.remote.container_engine.host_paths import in_runner
-
     return in_runner(path)
 
 

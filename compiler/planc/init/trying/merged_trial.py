@@ -1,7 +1,5 @@
 """The run without faults of an updated load that has a user's edits."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """The run without faults on a fresh stack, after which a plan keeps only what has passed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 
 from planc.init.learning.learned_load import LearnedLoad

@@ -3,8 +3,6 @@
 The next reader needs the reason to decide whether the suppression still applies.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.lint.rule import Finding, rule

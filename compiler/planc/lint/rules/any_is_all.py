@@ -4,8 +4,6 @@ In a cluster of five nodes, `any 5 of store` is not random. Either fewer nodes w
 cluster has become smaller. To select every node, write `all of store`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -5,8 +5,6 @@ although the system is healthy. `wait until CONDITION within 10s` and `eventuall
 CONDITION` continue as soon as the condition holds, and report the condition if it never does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 

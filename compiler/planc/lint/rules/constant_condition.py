@@ -4,8 +4,6 @@ Conditions such as `expect 1 == 1`, `expect reply == reply` and `when true` do n
 system or the run. They are usually left over from an edit, or compare the wrong operands.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -9,8 +9,6 @@ Give the workload a `rate`, so that latency is measured from each operation's sc
 mean latency and the throughput of a closed loop are still meaningful.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.diagnostics import Related

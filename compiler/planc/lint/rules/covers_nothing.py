@@ -9,8 +9,6 @@ or a demonstration, write `allow covers-nothing "..."`. The rule reports nothing
 no catalogue and the plan's services have no planted bugs besides those of bundled libraries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -5,8 +5,6 @@ system ever takes a transition from an unreachable state. Usually the state's na
 the transition that leads to it is missing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.diagnostics import did_you_mean

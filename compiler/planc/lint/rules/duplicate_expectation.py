@@ -5,8 +5,6 @@ latency < 200ms` next to `p99 latency < 100ms`, can never be the only one that f
 different operation or window was intended.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -3,8 +3,6 @@
 Two identical rows run the same test twice. Usually one cell was meant to differ.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -4,8 +4,6 @@ Two scenarios with the same steps and expectations run the same test twice. Usua
 copy that was not edited. To run a scenario with more seeds, use `planc run --repeat`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -4,8 +4,6 @@ A minority is less than half of the nodes, so it is empty in a cluster of one or
 on it affects no node, and the scenario is inconclusive or tests nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -5,8 +5,6 @@ needs increments. `latency of cas` needs a mix that contains `cas`, and `on W` n
 workload W.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -8,8 +8,6 @@ it. A scenario that checks only the final state, as `no acknowledged write is lo
 the fault earlier, or make the workload longer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -5,8 +5,6 @@ therefore lasts 2 s. Start it earlier or make the run longer. To keep a fault ac
 of the block, omit `for`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.lint.rule import Finding, rule

@@ -6,8 +6,6 @@ starts every 100 ms, so half of all 50 ms partitions fall between two operations
 elsewhere, and it can miss a status that lasts for less.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.lint.rule import Finding, rule

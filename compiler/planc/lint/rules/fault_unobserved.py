@@ -9,8 +9,6 @@ Add a history property, an availability bound, an `eventually` after the fault, 
 the block.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

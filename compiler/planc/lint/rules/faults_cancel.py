@@ -5,8 +5,6 @@ two clock skews that add up to zero, a `start` that ends a `crash ... for 5s` af
 slow links on a node that is not running. Such a plan looks stricter than it is.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 

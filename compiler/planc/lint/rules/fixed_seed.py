@@ -5,8 +5,6 @@ A fixed seed ties a scenario to one schedule. Choose seeds on the command line i
 the scenario a regression test for a known bug, write `allow fixed-seed "..."`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from planc.lint.rule import Finding, rule

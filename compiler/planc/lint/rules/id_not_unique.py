@@ -4,8 +4,6 @@ A workload draws a key from a few values, and a parameter named `id` or `name` i
 operations have one id, planc cannot attribute a row to one of them, and the check is inconclusive.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

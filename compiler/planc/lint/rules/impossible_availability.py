@@ -5,8 +5,6 @@ system can satisfy `availability >= 95%`. Measure the time `outside faults`, low
 keep a majority running.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -5,8 +5,6 @@ watch for their whole bound. At the start of a block there is no operation yet, 
 check is cancelled. Both make the scenario inconclusive.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -9,8 +9,6 @@ per second on `sim` and 10 times per second elsewhere, so `within 20ms` allows o
 Use a measurable limit, compare with a `baseline`, or add `only on sim`, where time is exact.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -5,8 +5,6 @@ have no effect.
 has no effect in a cluster of one node. The fault `slow links of` affects clients as well.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

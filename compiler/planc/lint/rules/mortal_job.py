@@ -4,8 +4,6 @@
 unnoticed, and its dependants would start while it still runs. A `job` must exit with 0 first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -4,8 +4,6 @@ planc accepts other spellings of a few words, with exactly the same meaning.
 This rule runs only if it is selected, as in `planc lint --select other-spelling --fix`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

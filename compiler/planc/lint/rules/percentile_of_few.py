@@ -7,8 +7,6 @@ for at least one to exceed it: 100 for p99 and 1,000 for p99.9. With fewer, the 
 Run for longer, raise the rate, or check a lower percentile.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

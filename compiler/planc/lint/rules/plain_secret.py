@@ -10,8 +10,6 @@ variables whose names suggest a secret. It does not report placeholders such as 
 `hunter2`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -4,8 +4,6 @@ In a run of 20 s, `rate 100/s to 1000/s over 60s` ends at 400/s. The plan appear
 at 1000/s, but never does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -6,8 +6,6 @@ round trip of 40 ms, a client completes at most 25 operations per second, so fou
 offer 200/s. Operations then queue for a free client, and their latency measures the load generator.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -8,8 +8,6 @@ Put reads and writes into the mix of one workload, or share keys by writing `key
 accounts` in both workloads.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -6,8 +6,6 @@ began, the measured recovery cannot exceed two seconds. For a system that never 
 after each fault < 3s` is then inconclusive instead of failing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.diagnostics import Related

@@ -4,8 +4,6 @@ In a run of 10 s, `repeat every 20s` executes its body at most once. The plan ap
 recurring fault, but does not.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

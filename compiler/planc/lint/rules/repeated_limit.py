@@ -6,8 +6,6 @@ written out each time, a later change can miss a copy. A `let` defines it once w
 plan's meaning.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

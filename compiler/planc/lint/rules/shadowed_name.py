@@ -5,8 +5,6 @@ meaning of that name. The plan runs, but its reader must know the scoping rules 
 `planc check` itself warns about a variable that hides another value, so this rule leaves that out.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

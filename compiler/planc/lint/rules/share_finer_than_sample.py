@@ -6,8 +6,6 @@ fails, and 500 operations are not evidence of four nines. Send more operations, 
 requirement: `availability == 100%`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -7,8 +7,6 @@ The timeout is taken from the service: from a parameter whose name contains "ele
 `--election-timeout` in its command (in milliseconds, as in etcd).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

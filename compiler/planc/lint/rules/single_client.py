@@ -5,8 +5,6 @@ and no concurrency anomaly can occur. Such a history is linearizable whenever ev
 client's own last write.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

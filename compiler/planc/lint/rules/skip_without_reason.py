@@ -4,8 +4,6 @@ A skipped scenario tests nothing on that backend, and the report can show only t
 plan gives. State the reason, so that the next reader knows when the line can be removed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.lint.rule import Finding, rule

@@ -5,8 +5,6 @@ within` or `wait until ... within`) together exceed the timeout. A slow system t
 passed is then cut off, and the verdict reports the timeout instead of the awaited condition.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from planc import model as m

@@ -6,8 +6,6 @@ nothing. The rows come from the catalogue that planc.yaml names (`catalogue: FIL
 catalogue, the rule reports nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.diagnostics import did_you_mean

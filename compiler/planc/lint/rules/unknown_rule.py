@@ -4,8 +4,6 @@ A misspelt rule name suppresses nothing, although it appears to. `planc lint --l
 rules. A plug-in's rules are known only if planc.yaml enables the plug-in.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.lint.rule import Finding, rule

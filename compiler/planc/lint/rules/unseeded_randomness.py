@@ -9,8 +9,6 @@ themselves. The rule parses the file and never imports it. It does not examine t
 whose randomness is simulated on `sim`.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from functools import lru_cache

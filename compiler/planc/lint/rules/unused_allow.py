@@ -4,8 +4,6 @@ The finding has disappeared, because the plan was fixed or the rule was improved
 would hide the next finding.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.lint.rule import Finding, rule

@@ -6,8 +6,6 @@ title, provided that the steps read another column. A file of cases may have fur
 because other scenarios may share it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -4,8 +4,6 @@ An unused cluster, workload or `let` makes readers search for its purpose. Remov
 declare things for other files, so the rule checks only a plan's own declarations.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

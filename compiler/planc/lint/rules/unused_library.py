@@ -4,8 +4,6 @@ An unnecessary `use` makes the plan depend on a file that it does not need. Chan
 count as changes to the plan, and readers search it for names that are declared elsewhere.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

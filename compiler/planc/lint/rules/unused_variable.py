@@ -4,8 +4,6 @@ An unread `let` usually means that an expectation is missing. Otherwise, remove 
 result of a call, keep the call and remove the name.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.lint.name_usage import used_names

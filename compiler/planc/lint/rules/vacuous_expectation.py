@@ -5,8 +5,6 @@ count that is not negative, or a tolerance of 100%. Such a line looks like a che
 nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -1,7 +1,5 @@
 """Times and durations that a plan states only within bounds."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

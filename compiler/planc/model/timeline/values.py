@@ -1,7 +1,5 @@
 """What the timeline knows about the values of a plan, without running it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Protocol, Self
 

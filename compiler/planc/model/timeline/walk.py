@@ -4,8 +4,6 @@ It follows the rules of docs/reference/meaning.md, and expands `steps` and decla
 loop with equal rounds, it keeps the first and the last, since the others add no new situation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto

@@ -2,8 +2,6 @@
 comparison with the unmodified run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from urllib.parse import quote

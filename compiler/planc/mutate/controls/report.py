@@ -1,7 +1,5 @@
 """Writer of the HTML, JSON, Markdown and JUnit reports of `planc mutate --controls`."""
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from itertools import groupby
 from pathlib import Path
@@ -15,12 +13,11 @@ from planc.mutate.matrix_report_writer import findings_and_notes, write_matrix
 from planc_host.atomic_files import write_atomically
 from planc_vocabulary.controls.conditions import control_labelled
 from planc_vocabulary.format_versions import CONTROL_MATRIX
+lazy from planc_runtime.report.html import render_controls
 
 
 def write(results: Results, folder: Path) -> list[Path]:
     """Write the page and the three matrix files, and return their paths."""
-    from planc_runtime.report.html import render_controls
-
     document = as_json(results)
     paths = write_matrix(folder, document, as_markdown(results), junit_suites(results))
     write_atomically(folder / "index.html", render_controls(document))

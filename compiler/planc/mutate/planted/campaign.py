@@ -5,8 +5,6 @@ With several backends, each scenario runs on the first one that does not skip it
 therefore cover both simulated scenarios and scenarios that need real servers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path

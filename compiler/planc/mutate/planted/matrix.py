@@ -6,8 +6,6 @@ prove nothing. Then each bug is enabled in turn. Only the verdict `failed` count
 an inconclusive run or an error has not detected anything.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum

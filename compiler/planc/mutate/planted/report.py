@@ -2,8 +2,6 @@
 deliberately planted bugs.
 """
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any

@@ -2,8 +2,6 @@
 candidates for mutation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 

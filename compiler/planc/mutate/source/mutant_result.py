@@ -2,8 +2,6 @@
 `source.json` report.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass

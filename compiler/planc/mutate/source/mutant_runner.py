@@ -1,7 +1,5 @@
 """Runner that tests each source mutant with the plans that execute its line."""
 
-from __future__ import annotations
-
 import math
 import tempfile
 from collections.abc import Sequence

@@ -3,8 +3,6 @@
 A mutant replaces part of one line, so all line numbers stay valid. This module runs no code.
 """
 
-from __future__ import annotations
-
 import ast
 import io
 import re

@@ -1,7 +1,5 @@
 """Temporary copies of a project, in which mutants are applied."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import queue

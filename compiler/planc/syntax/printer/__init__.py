@@ -7,8 +7,6 @@ A command may join fixed words and declared names by itself. Everything else is 
     printed(call("int", text("n-", name("n"))))    int("n-{n}")
 """
 
-from __future__ import annotations
-
 import re
 
 from planc.source.load import HIDDEN

@@ -7,8 +7,6 @@ A value for which the language has no literal becomes a call that returns it exa
     "\\ud800"    "{json("\\"\\\\ud800\\"")}"
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping

@@ -7,8 +7,6 @@ children spliced in. A generated expression, fault or operation prints from its 
 few other statements that commands generate.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal

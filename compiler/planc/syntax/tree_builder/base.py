@@ -1,16 +1,14 @@
 """Base class of the tree builder, with helpers for spans, diagnostics and statement options."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterable
 from typing import Any
 
 from planc.diagnostics.diagnostic import Diagnostic, Edit, Related
-from planc.diagnostics.spelling import did_you_mean, nearest
 from planc.source.file import SourceFile
 from planc.source.span import Span
 from planc.syntax.nodes import Name, Text
+lazy from planc.diagnostics.spelling import did_you_mean, nearest
 
 Children = list[Any]
 """The children of a rule: nodes, tokens as `str`, and None for absent optional parts."""

@@ -1,7 +1,5 @@
 """Parser callbacks that build the syntax tree nodes of calls and requests."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from planc.source.span import Span

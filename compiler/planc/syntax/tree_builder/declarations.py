@@ -2,8 +2,6 @@
 settings.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 from typing import Any
 
@@ -19,10 +17,10 @@ from planc.vocabulary.keywords import (
     RESTART_POLICIES,
     START_CONDITIONS,
 )
-from planc.vocabulary.plugins import plugin_names
 from planc_vocabulary.compose_files import is_compose_file
 from planc_vocabulary.protocols import GROUP
 from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
+lazy from planc.vocabulary.plugins import plugin_names
 
 _OPERATION_CLAUSES = ("returns", "fails_when", "unknown_when", "only_when", "resume")
 _READY_SECONDS = 10

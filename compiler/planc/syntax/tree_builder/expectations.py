@@ -1,7 +1,5 @@
 """Parser callbacks that build the syntax tree nodes of `expect` assertions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Parser callbacks that build the syntax tree nodes of expressions, strings and node selectors."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import groupby
 from typing import Any

@@ -1,7 +1,5 @@
 """Parser callbacks that build the syntax tree nodes of fault injection statements."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from planc.source.span import Span

@@ -3,8 +3,6 @@
 For example, `over = node(n.Over)` builds `n.Over(span, duration, body)` from the two children.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

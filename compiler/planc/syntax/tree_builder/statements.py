@@ -1,7 +1,5 @@
 """Parser callbacks that build the syntax tree nodes of statements."""
 
-from __future__ import annotations
-
 from typing import Any, Literal
 
 from planc.source.span import Span

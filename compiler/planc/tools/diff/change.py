@@ -6,8 +6,6 @@ A change that is both, or whose direction is unknown, is *different*. A change t
 verdict is *neutral*.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from enum import StrEnum

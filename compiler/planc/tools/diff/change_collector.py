@@ -5,8 +5,6 @@ A change is reported where a reader would look for it. If a line is unchanged an
 a `let` in it differs, `Differ.add` attributes the change to that `let`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from itertools import count

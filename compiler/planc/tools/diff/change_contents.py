@@ -1,7 +1,5 @@
 """Digests of what a change consists of, of which its description may show only the first line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -6,8 +6,6 @@ match entities -> compare headers, scenarios and declarations -> attribute chang
                -> apply the acceptances -> sort
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Digests that are equal on every machine, so that a plan can name one."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 
 

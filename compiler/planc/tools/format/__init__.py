@@ -5,8 +5,6 @@ comments keep their position and the meaning cannot change. The style has two sp
 level, one statement per line, aligned settings and tables, and at most one consecutive blank line.
 """
 
-from __future__ import annotations
-
 from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
 from planc.source.load import from_text

@@ -1,7 +1,5 @@
 """Formatter pass that aligns consecutive settings, table rows and trailing comments in columns."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 

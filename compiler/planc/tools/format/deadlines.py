@@ -4,8 +4,6 @@ The grammar accepts both orders. The canonical ones are `eventually within D CON
 `wait until CONDITION within D`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import pairwise
 

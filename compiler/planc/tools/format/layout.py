@@ -1,7 +1,5 @@
 """Formatter pass that splits a plan's tokens and comments into indented lines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import zip_longest

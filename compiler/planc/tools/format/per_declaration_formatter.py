@@ -6,8 +6,6 @@ text. Joining chunks looks only at their top-level lines. It decides the blank l
 declarations and the column of consecutive trailing comments.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Formatter rules for the spaces between the tokens of a line."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import pairwise
 

@@ -8,8 +8,6 @@ Both forms have the same syntax tree, and differ only in the positions of its no
     ready GET "/health"                  ready GET "/health" within 10s
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Sequence
 

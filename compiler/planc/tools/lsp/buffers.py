@@ -1,7 +1,5 @@
 """Text buffer of an open file, updated by the editor's incremental changes."""
 
-from __future__ import annotations
-
 import re
 
 from lsprotocol import types as lsp

@@ -1,7 +1,5 @@
 """LSP code actions that apply the suggested fixes of diagnostics, individually or all at once."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from lsprotocol import types as lsp

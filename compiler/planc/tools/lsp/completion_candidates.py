@@ -2,8 +2,6 @@
 operations.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 
 from planc.syntax import nodes as n
@@ -24,6 +22,8 @@ from planc.vocabulary.keywords import (
     SIGNALS,
 )
 from planc_vocabulary.overlaps import Harm
+lazy from planc.tools.lsp.lint_diagnostics import rules
+lazy from planc.tools.lsp.name_index import Undeclared
 
 NameInfo = tuple[str, str, str]
 """A name, its kind and a short description."""
@@ -177,8 +177,6 @@ def _used_in_project(group: str) -> Callable[..., Iterator[NameInfo]]:
     def find(
         project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
     ) -> Iterator[NameInfo]:
-        from planc.tools.lsp.name_index import Undeclared
-
         for path in project.paths():
             for _, each in project.document(path).occurrences():
                 if isinstance(each.target, Undeclared) and each.target.group == group:
@@ -239,8 +237,6 @@ def node_names(cluster: n.Cluster) -> list[str]:
 def _rules(
     project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
-    from planc.tools.lsp.lint_diagnostics import rules
-
     for name, title in rules():
         yield name, "rule", title
 

@@ -4,8 +4,6 @@ The first row that matches the block and the statement applies. If no row matche
 the keywords that the parser accepts, and value names inside an expression.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

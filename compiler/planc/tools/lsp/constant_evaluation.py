@@ -5,8 +5,6 @@ Only the requested declaration and its dependencies are analysed. Offsets in the
 to the analysed chunk.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from planc import model as m

@@ -6,8 +6,6 @@ the placeholder, its stacks show which terminals it would accept. Earlier syntax
 normal error recovery.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Conversion of planc diagnostics and spans to LSP types."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from lsprotocol import types as lsp

@@ -5,8 +5,6 @@ a process does not delay requests and can be killed if it hangs. The thread here
 responses.
 """
 
-from __future__ import annotations
-
 import asyncio
 import pickle
 import subprocess

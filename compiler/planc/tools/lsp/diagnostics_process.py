@@ -9,8 +9,6 @@ The process reads requests from standard input until it closes, and writes respo
 output. Messages are pickles, and both processes run the same planc version.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 import signal

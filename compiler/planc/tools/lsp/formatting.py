@@ -5,8 +5,6 @@ Each chunk caches its layout, so a keystroke reformats one chunk. An edit is sen
 that changes, and covers its first to its last changed line.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from difflib import SequenceMatcher

@@ -2,8 +2,6 @@
 cursor.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.syntax.token_recorder import Token
 from planc.tools.keyword_docs import (

@@ -4,8 +4,6 @@ A step that waits for a condition can end early, so later times are upper bounds
 unknown duration are not counted, so times after them are marked `+`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -5,8 +5,6 @@ Only built-in rules run here. Plug-in rules from planc.yaml are left to `planc l
 opening a directory in an editor must not import code that it names.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """Completion after a dot: node fields, ports, client operations and library declarations."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -5,8 +5,6 @@ A name that the chunk cannot resolve is left to the project. `Declared` and `Fre
 the file and its libraries, and a `Member` is looked up in its owner.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Language server support for go to definition, find references and document highlights."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Language server support for the document outline, workspace symbol search and folding ranges."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import cast
 

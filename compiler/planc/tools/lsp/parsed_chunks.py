@@ -5,8 +5,6 @@ The parser closes all open brackets at such a line, so a chunk parses the same a
 It is parsed once, and its offsets are relative to its own start.
 """
 
-from __future__ import annotations
-
 import re
 from functools import cached_property
 

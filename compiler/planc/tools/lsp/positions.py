@@ -4,8 +4,6 @@ LSP lines start at 0, and columns count code units of the negotiated encoding. T
 UTF-16, in which an emoji is two units. planc itself counts characters.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 
 from lsprotocol import types as lsp

@@ -4,8 +4,6 @@ A rename is verified by applying it in memory. Every name in the affected files 
 the same symbol as before.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -4,8 +4,6 @@ Each token is encoded relative to the previous one, so a keystroke changes only 
 of numbers. The delta is one edit that spans the first to the last difference.
 """
 
-from __future__ import annotations
-
 from itertools import count
 
 from lsprotocol import types as lsp

@@ -4,8 +4,6 @@ A word is a keyword only where the parser treated it as one, and a name is class
 refers to.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator
 

@@ -4,8 +4,6 @@ A handler that raises logs the exception to stderr and returns null, so that one
 end the editor's session.
 """
 
-from __future__ import annotations
-
 import functools
 import logging
 import os

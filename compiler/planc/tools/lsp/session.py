@@ -1,7 +1,5 @@
 """State of an editor session: its projects, open files and published diagnostics."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -2,8 +2,6 @@
 cursor.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc.syntax import nodes as n

@@ -1,7 +1,5 @@
 """Completion snippets for statements, expectations and declarations."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 

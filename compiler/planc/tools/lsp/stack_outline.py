@@ -1,13 +1,12 @@
 """Outline of a Compose stack as plan text, from which the editor completes and finds its names."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from planc.analysis.compose.stack_loader import LoadedStack, load_used_stack
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.cache import Inputs
 from planc.syntax import nodes as n
+lazy from planc_formats.compose.stack import plan_name
 
 
 def read_stack(root: str, user: str, node: n.UseStack) -> LoadedStack:
@@ -16,8 +15,6 @@ def read_stack(root: str, user: str, node: n.UseStack) -> LoadedStack:
 
 def outline(used: LoadedStack) -> str:
     """Return one cluster for each service, in the line where the first file defines it."""
-    from planc_formats.compose.stack import plan_name
-
     lines: dict[int, str] = {}
     if used.stack:
         for service in used.stack.services.values():

@@ -5,8 +5,6 @@ the input, this module reads it directly, so a keystroke and its follow-up reque
 together.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -4,8 +4,6 @@ The rows come from the runtime's tables in `planc_vocabulary`. The causes of exe
 that `planc diff` finds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 

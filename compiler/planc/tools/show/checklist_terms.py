@@ -1,7 +1,5 @@
 """The names on the checklist of `planc show`, and what `planc explain` says about each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Format-independent diagram model of a plan: its clusters, timelines and state machines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The time at which each fault of a scenario ends, for the diagram of `planc show`."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from math import inf

@@ -1,7 +1,5 @@
 """Description of all that a scenario sends: its declared load, its runs and its additions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

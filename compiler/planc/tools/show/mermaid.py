@@ -5,8 +5,6 @@ Mermaid interprets `:`, `;`, `#`, `%%` and quotes even inside labels, and a plan
 untrusted fork. Labels therefore contain only characters that Mermaid does not interpret.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from datetime import datetime, timedelta

@@ -2,8 +2,6 @@
 `planc explain`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -4,8 +4,6 @@ All numbers and names come from the plan, and statements that already read as En
 Only addresses and the implementation of calls are omitted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from planc import model as m

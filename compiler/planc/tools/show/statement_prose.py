@@ -1,7 +1,5 @@
 """Prose description of individual statements, for `planc explain`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any
 

@@ -2,8 +2,6 @@
 file.
 """
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Sequence
 

@@ -3,8 +3,6 @@
 The output contains no scripts, links, fonts or images, so it is safe to embed anywhere.
 """
 
-from __future__ import annotations
-
 from planc_vocabulary.phrases import shorten
 
 WIDTH = 960

@@ -1,7 +1,5 @@
 """Renderer that draws a plan's clusters, timelines and state machines as text for the terminal."""
 
-from __future__ import annotations
-
 from planc.tools.show.diagram_model import Diagrams, StateMachine, Topology
 from planc.tools.show.text_formatting import seconds
 from planc.tools.show.timeline_builder import Bar, Timeline, span_text

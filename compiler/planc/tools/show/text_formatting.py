@@ -2,8 +2,6 @@
 durations, percentages and lists.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from planc.source import SourceFile, Span

@@ -4,8 +4,6 @@ Time starts at the first statement. A statement that runs until it is done, such
 1000`, an exploration or a call, has no known duration. It is drawn as a short bar with a note.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from itertools import islice

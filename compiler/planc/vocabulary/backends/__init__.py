@@ -1,7 +1,5 @@
 """Capability tables of the built-in backends, one module per backend."""
 
-from __future__ import annotations
-
 from planc.vocabulary.backends.capability_types import CAPABILITIES, Backend, Mode, Support
 from planc.vocabulary.backends.docker_capabilities import DOCKER
 from planc.vocabulary.backends.external_capabilities import EXTERNAL

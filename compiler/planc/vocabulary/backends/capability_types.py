@@ -6,8 +6,6 @@ its worlds report in `capabilities`. The conformance tests compare the two, so t
 manual reflects observed behaviour.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Literal, NamedTuple

@@ -1,7 +1,5 @@
 """Table of the faults and other capabilities that the `docker` backend supports."""
 
-from __future__ import annotations
-
 from planc.vocabulary.backends.capability_types import Backend, Mode, Support, exact, impossible
 from planc.vocabulary.backends.local_capabilities import LOCAL
 

@@ -3,8 +3,6 @@
 It is the source of both the manual and the notes of `planc check --on docker`.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

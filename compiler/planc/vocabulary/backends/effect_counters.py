@@ -4,8 +4,6 @@ The runtime does the counting. This table documents what it counts for each capa
 nothing can be counted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Table of the faults and other capabilities that the `kubernetes` backend supports."""
 
-from __future__ import annotations
-
 from planc.vocabulary.backends.capability_types import (
     CAPABILITIES,
     Backend,

@@ -4,8 +4,6 @@ mode.
 Faults of processes, clocks and disks need no network isolation and are the same in every mode.
 """
 
-from __future__ import annotations
-
 from planc.vocabulary.backends.capability_types import (
     WITHOUT_PODS,
     Backend,

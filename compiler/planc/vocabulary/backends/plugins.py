@@ -1,7 +1,5 @@
 """Discovery of the backends that plug-in packages provide."""
 
-from __future__ import annotations
-
 from planc.vocabulary.backends import BACKENDS
 from planc.vocabulary.plugins import plugin_names
 

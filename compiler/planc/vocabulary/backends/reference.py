@@ -3,8 +3,6 @@
 python -m planc.vocabulary.backends.reference FOLDER
 """
 
-from __future__ import annotations
-
 import argparse
 from collections import defaultdict
 from collections.abc import Iterable, Mapping

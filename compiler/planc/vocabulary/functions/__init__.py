@@ -1,7 +1,5 @@
 """The built-in functions that an expression may call. Each module declares those of one topic."""
 
-from __future__ import annotations
-
 from planc.vocabulary.functions import aiming, nodes, observations, requests, values
 from planc.vocabulary.functions.definition import FunctionDefinition
 

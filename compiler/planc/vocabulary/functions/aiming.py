@@ -1,7 +1,5 @@
 """The functions with which the bundled incidents make a fault hit a write."""
 
-from __future__ import annotations
-
 from planc.vocabulary.functions.definition import FunctionDefinition
 
 DEFINITIONS = (

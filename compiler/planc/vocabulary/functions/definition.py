@@ -1,7 +1,5 @@
 """The declaration of a built-in function, from which its checks, its help and its page are made."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from inspect import cleandoc

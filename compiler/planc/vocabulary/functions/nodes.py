@@ -1,7 +1,5 @@
 """The functions that choose nodes."""
 
-from __future__ import annotations
-
 from planc.vocabulary.functions.definition import FunctionDefinition
 
 DEFINITIONS = (

@@ -1,7 +1,5 @@
 """The functions that observe the running system."""
 
-from __future__ import annotations
-
 from planc.vocabulary.functions.definition import FunctionDefinition
 
 DEFINITIONS = (

@@ -3,8 +3,6 @@
 Usage: `python -m planc.vocabulary.functions.reference DIRECTORY` writes functions.md there.
 """
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The functions that make the values of requests, or take them from pages."""
 
-from __future__ import annotations
-
 from planc.vocabulary.functions.definition import FunctionDefinition
 
 DEFINITIONS = (

@@ -1,7 +1,5 @@
 """The functions of lists, strings and numbers."""
 
-from __future__ import annotations
-
 from planc.vocabulary.functions.definition import FunctionDefinition
 
 DEFINITIONS = (

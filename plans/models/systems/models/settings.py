@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from typing import Literal
 
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
@@ -23,8 +24,6 @@ class Unusable(Exception):
 def read(text: bytes, *, lenient: bool) -> Settings:
     if lenient:
         # A planted bug: accept any settings that parse.
-        import json
-
         return Settings.model_construct(**json.loads(text))
     try:
         return Settings.model_validate_json(text)

@@ -1,7 +1,5 @@
 """The description of one call of a node, as the backend that intercepts it knows it."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from planc_vocabulary.io_steps import Verb

@@ -4,8 +4,6 @@ It carries one JSON object per packet. Neither end ever blocks, because on `dock
 be waiting for the other on a different socket.
 """
 
-from __future__ import annotations
-
 import binascii
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Naming of the writes to one end of a TCP connection after the requests that they belong to."""
 
-from __future__ import annotations
-
 from planc_runtime.backend_support.io_steps.attempt import MAX_CONTENT, Attempt
 from planc_runtime.backend_support.io_steps.requests import Reader, reader_for
 from planc_runtime.interfaces.io_steps import TLS_DATA, UNKNOWN_DATA

@@ -1,7 +1,5 @@
 """Naming of a node's file calls by their paths on its disk."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from planc_host.path_containment import is_below

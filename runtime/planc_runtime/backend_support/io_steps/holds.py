@@ -1,7 +1,5 @@
 """The states of an armed trigger, and of a call at which triggers hold a node."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence

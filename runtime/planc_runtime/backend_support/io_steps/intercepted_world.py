@@ -1,21 +1,16 @@
 """The watches of steps and of SQL statements in a world whose nodes are real processes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import UNPREPARED
 from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
-
-if TYPE_CHECKING:
-    from planc_runtime.backend_support.io_steps.statement_watch import StatementWatches
-    from planc_runtime.interfaces.node import Placement
-    from planc_runtime.interfaces.sql_statements import StatementWatch
+lazy from planc_runtime.backend_support.io_steps.statement_watch import StatementWatches
+lazy from planc_runtime.interfaces.node import Placement
+lazy from planc_runtime.interfaces.sql_statements import StatementWatch
 
 
 class InterceptedWorld(WatchedWorld):
@@ -35,8 +30,6 @@ class InterceptedWorld(WatchedWorld):
         if AT_STEP in faults:
             self._steps = RemoteStepWatch(now, folder)
         if SQL_STATEMENTS in faults:
-            from planc_runtime.backend_support.io_steps.statement_watch import StatementWatches
-
             self._statements = StatementWatches(now, folder)
 
     def _watch_settings(self, placement: Placement) -> dict[str, object]:

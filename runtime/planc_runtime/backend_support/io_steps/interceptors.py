@@ -6,8 +6,6 @@ The interceptor of each incarnation connects to a socket in the scenario's direc
     to it:   watch N            what to report, and what must wait; it answers `watching N`
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import os

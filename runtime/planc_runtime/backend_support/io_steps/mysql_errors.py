@@ -5,8 +5,6 @@ anything was left to commit. The SQLSTATE does not help either: 1020 has `HY000`
 can signal `40001` without any rollback.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import Enum, auto
 

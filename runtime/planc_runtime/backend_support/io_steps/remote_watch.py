@@ -9,8 +9,6 @@ These messages are added to those of `Interceptors`:
     from it: unseen KIND        a blind spot
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ reader that followed the byte stream would lose its place for good. A write that
 a request has no names, and continues the previous request.
 """
 
-from __future__ import annotations
-
 import re
 import struct
 

@@ -1,7 +1,5 @@
 """Labels of SQL statements, which consist of the verb and the first table: `INSERT orders`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -4,8 +4,6 @@ Unlike those of `requests`, they get each byte exactly once, so they can match t
 statements of a pipeline. A statement is returned by the write that begins its result.
 """
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from collections.abc import Callable, Iterator

@@ -4,8 +4,6 @@ The server's protocol tells when a transaction ends. Only the text of a statemen
 savepoint it means.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Derivation of labels that stay the same from one operation, and one run, to the next."""
 
-from __future__ import annotations
-
 import re
 
 _VARIABLE = re.compile(

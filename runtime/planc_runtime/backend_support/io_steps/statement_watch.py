@@ -8,8 +8,6 @@ These messages are added to those of `Interceptors`:
     from it: unseen WHAT        a blind spot
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Collection

@@ -1,7 +1,5 @@
 """A recording of the steps of all nodes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The traces and triggers of one world, which see every step that its nodes report."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial

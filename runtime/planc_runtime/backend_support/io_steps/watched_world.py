@@ -1,15 +1,9 @@
 """The methods of `WatchesSteps` for a world that has a `StepWatch` if its scenario needs one."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import UNPREPARED
-
-if TYPE_CHECKING:
-    from planc_runtime.backend_support.io_steps.watch import StepWatch
-    from planc_runtime.interfaces.io_steps import ArmedTrigger, StepTrace, Trigger
+lazy from planc_runtime.backend_support.io_steps.watch import StepWatch
+lazy from planc_runtime.interfaces.io_steps import ArmedTrigger, StepTrace, Trigger
 
 
 class WatchedWorld:

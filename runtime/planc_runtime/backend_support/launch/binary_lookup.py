@@ -8,8 +8,6 @@ a wheel often also installs a Python wrapper script of the same name. The lookup
 binary, because that process must receive the signals.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

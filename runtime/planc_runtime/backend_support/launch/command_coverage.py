@@ -4,8 +4,6 @@ Each command is entered in a journal, so that the report can name those that wer
 The functions do nothing outside of `measuring_commands`.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

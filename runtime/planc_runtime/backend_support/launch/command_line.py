@@ -1,7 +1,5 @@
 """Builder of the command line and environment variables with which a node's process is started."""
 
-from __future__ import annotations
-
 import os
 import sys
 import sysconfig

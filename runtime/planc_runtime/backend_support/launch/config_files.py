@@ -1,7 +1,5 @@
 """Writer of a node's configuration files into its data directory before the node starts."""
 
-from __future__ import annotations
-
 import errno
 import os
 from pathlib import Path

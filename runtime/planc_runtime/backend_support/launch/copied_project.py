@@ -1,7 +1,5 @@
 """The copy of the project in which a scenario's nodes run where they cannot get a view."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Compilation of the JVM agent that lets JaCoCo save its data before a crash."""
 
-from __future__ import annotations
-
 import subprocess
 import tempfile
 import zipfile

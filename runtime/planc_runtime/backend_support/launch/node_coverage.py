@@ -4,8 +4,6 @@ planc cannot know the language of every program that a node's command starts, so
 variables of all languages. They name subfolders of the node's folder.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import json
 import os

@@ -3,8 +3,6 @@
 That directory is outside the project, but npm, go, cargo, git and pyenv search the folders above.
 """
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The command prefix that runs a program of this host as another user."""
 
-from __future__ import annotations
-
 from planc_runtime.interfaces.node import Launch
 
 PROGRAM = "setpriv"

@@ -1,7 +1,5 @@
 """Entry point of the `docker` backend, which runs test scenarios with each node in a container."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 

@@ -2,8 +2,6 @@
 directories.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import contextvars

@@ -9,12 +9,12 @@
 The runtime reads the file itself, so `pytest generated` uses the same images as `planc run`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
+
+lazy import yaml
 
 from planc_host.text_files import SAVE_AS_UTF8, NotText, decode_text
 from planc_runtime.errors import CannotRun
@@ -44,8 +44,6 @@ def read(start: Path) -> DockerConfig:
 
 
 def _parse(file: Path) -> DockerConfig:
-    import yaml
-
     try:
         content = yaml.safe_load(decode_text(file.read_bytes())) or {}
         section = (content.get("backends") or {}).get("docker") or {}

@@ -1,7 +1,5 @@
 """Wrapper of one Docker container that creates it, captures its output and terminates it."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 import time
@@ -9,6 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
+
+lazy from docker.errors import APIError, DockerException, ImageNotFound
 
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.errors import CannotRun
@@ -64,8 +64,6 @@ class Container:
     @classmethod
     async def make(cls, engine: EngineClient, spec: ContainerSpec) -> Container:
         """Create the container. Raises CannotRun with the engine's reason."""
-        from docker.errors import DockerException, ImageNotFound
-
         try:
             async with contextlib.AsyncExitStack() as stack:
                 # The engine fills a fresh volume when it creates a container, without a lock.
@@ -92,8 +90,6 @@ class Container:
         """Start the program, append its output to the log, and return the pid of the init
         process.
         """
-        from docker.errors import DockerException
-
         try:
             return await self._engine.request(self._start, log)
         except (DockerException, OSError) as error:
@@ -130,8 +126,6 @@ class Container:
 
         The kernel gives up while processes are being created, mostly on a busy host.
         """
-        from docker.errors import APIError
-
         for _ in range(_FREEZE_ATTEMPTS):
             with contextlib.suppress(APIError):
                 return await self._call_if_running(self._made.pause)
@@ -161,8 +155,6 @@ class Container:
             await self._engine.request(self._listener.join, _LOG_TIMEOUT)
 
     async def _call_if_running(self, request: Any, *arguments: Any, **named: Any) -> bool:
-        from docker.errors import APIError
-
         try:
             await self._engine.request(request, *arguments, **named)
         except APIError:

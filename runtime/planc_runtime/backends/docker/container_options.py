@@ -1,7 +1,5 @@
 """Translation of a container's settings into the fields of the engine's API."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_runtime.interfaces.container import Container

@@ -6,8 +6,6 @@ same paths. That is why a plan for `local` also works on `docker`. For a node wi
 `image_process`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path

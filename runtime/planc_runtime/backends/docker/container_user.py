@@ -1,7 +1,5 @@
 """Lookup of the uid and gid of a container's user in the container's own account files."""
 
-from __future__ import annotations
-
 from planc_runtime.backends.docker.engine_client import EngineClient
 
 

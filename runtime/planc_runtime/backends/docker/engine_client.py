@@ -6,8 +6,6 @@ because nodes share directories with the test process, which also creates socket
 For any other engine, the test process itself runs there, in a runner container.
 """
 
-from __future__ import annotations
-
 import asyncio
 import io
 import posixpath
@@ -16,6 +14,8 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import IO, Any
+
+lazy from docker.errors import APIError
 
 from planc_runtime.container_engine import runner_context
 from planc_runtime.container_engine.address import VARIABLE as VARIABLE
@@ -82,8 +82,6 @@ class EngineClient:
 
     def read_files(self, container: str, path: str) -> Iterator[tuple[str, IO[bytes]]]:
         """Yield a regular file of a container, or those below a folder, with their paths."""
-        from docker.errors import APIError
-
         try:
             chunks, _ = self.client.api.get_archive(container, path)
         except APIError:

@@ -1,7 +1,5 @@
 """Check that the Docker engine is available, and of what it lacks."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from typing import Any
 
@@ -9,6 +7,7 @@ from planc_runtime.container_engine.address import find_engine
 from planc_runtime.container_engine.connection import connect
 from planc_runtime.container_engine.description import Description, describe
 from planc_runtime.errors import CannotRun
+lazy from planc_runtime.backends.docker.kernel_probe import missing_capabilities
 
 
 def probe(*, kernel: bool = False, allow_remote: bool = False) -> dict[str, Any]:
@@ -40,8 +39,6 @@ def probe(*, kernel: bool = False, allow_remote: bool = False) -> dict[str, Any]
 
 
 def _try_kernel(api: Any, engine: Description, allow_remote: bool) -> dict[str, Any]:
-    from planc_runtime.backends.docker.kernel_probe import missing_capabilities
-
     if engine.address.is_remote and not allow_remote:
         return {"not_probed": "that needs `planc doctor --allow-remote-engine`"}
     try:

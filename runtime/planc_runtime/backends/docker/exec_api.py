@@ -4,8 +4,6 @@ It does not use the Docker SDK, whose calls occupy a thread for as long as a pro
 cancelled, and do not work in the forked processes of a load.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

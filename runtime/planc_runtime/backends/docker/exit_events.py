@@ -1,7 +1,5 @@
 """Watcher of Docker engine events that reports the exit status of a test run's containers."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

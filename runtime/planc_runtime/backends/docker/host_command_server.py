@@ -4,8 +4,6 @@ A program gets nothing but the network, names and host name of a test host. Its 
 and directory are those that the kernel reports for the stub, so it can do no more than its caller.
 """
 
-from __future__ import annotations
-
 import contextlib
 import marshal
 import os
@@ -15,6 +13,7 @@ import socket
 from collections.abc import Callable
 from typing import NoReturn
 
+from planc_host.lazy_imports import load_lazy_imports
 from planc_host.system_calls import namespaces
 from planc_runtime.linux.process import libc, process_tree_signals
 
@@ -37,6 +36,7 @@ def in_background(work: Callable[[], object]) -> None:
 
 def accept(listener: socket.socket, enter_host: Callable[[str], None]) -> None:
     """Accept a stub and run its program under a supervisor of its own."""
+    load_lazy_imports()  # The program's process gets the files and the user of a container.
     connection, _ = listener.accept()
     with connection:
         in_background(lambda: _supervise(connection, enter_host))

@@ -2,8 +2,6 @@
 that run SQL drivers and the plan's Python.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

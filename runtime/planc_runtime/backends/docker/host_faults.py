@@ -1,7 +1,5 @@
 """Injection of clock, disk and resource limit faults into nodes that run in containers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Mapping, Sequence

@@ -5,8 +5,6 @@ read-only. The image contains only the mount points, and is imported into the en
 In a runner container, the runner's own image has those files, and takes its place.
 """
 
-from __future__ import annotations
-
 import functools
 import hashlib
 import io
@@ -16,14 +14,14 @@ import sys
 import tarfile
 from collections.abc import Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy from docker.errors import ImageNotFound
+lazy from docker.types import Mount
 
 import planc_vocabulary
 from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.container_engine import runner_context
-
-if TYPE_CHECKING:
-    from docker.types import Mount
 
 REPOSITORY = "planc/this-machine"
 PACKAGES = Path(__file__).resolve().parents[3]
@@ -47,8 +45,6 @@ _EMPTY = {
 
 def bind_mount(source: str | Path, *, writable: bool = False, target: str | None = None) -> Mount:
     """Return a bind mount of a host path, at the same path unless `target` is given."""
-    from docker.types import Mount
-
     return Mount(target or str(source), str(source), type="bind", read_only=not writable)
 
 
@@ -64,8 +60,6 @@ def includes(folder: Path) -> bool:
 
 def ensure_image(engine: EngineClient) -> str:
     """Import the image into the engine if it is missing, and return its name."""
-    from docker.errors import ImageNotFound
-
     name = image_name()
     try:
         engine.client.images.get(name)

@@ -5,8 +5,6 @@ files by their paths in the container, so the files that are needed to read it a
 the container is removed.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal
@@ -26,6 +24,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import Launch
 from planc_runtime.linux.coverage_snapshot.node_recorder import NodeRecorder
 from planc_runtime.linux.coverage_snapshot.snapshot import save_processes, saves_at_exit
+lazy from planc_runtime.code_coverage.conversion import needed_files
 
 _MOUNT = PurePosixPath("/.planc-coverage")
 _DATA, _STARTUP = _MOUNT / "data", _MOUNT / "startup"
@@ -112,9 +111,6 @@ class ContainerCoverage:
             await self._engine.request(self._copy_needed_files, container.id, node)
 
     def _copy_needed_files(self, container: str, node: NodeFolder) -> None:
-        # Imported late, because the readers import coverage.py.
-        from planc_runtime.code_coverage.conversion import needed_files
-
         with suppress(OSError, ValueError, KeyError):
             for name in needed_files(node):
                 for path, content in self._engine.read_files(container, name):

@@ -5,8 +5,6 @@ from planc.yaml and has a command was written for `local`, so that command is th
 line, and the settings of `local` apply where the image has none.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

@@ -2,8 +2,6 @@
 coverage.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 from collections.abc import Callable, Sequence

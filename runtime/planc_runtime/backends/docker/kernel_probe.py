@@ -4,8 +4,6 @@ The probe needs only Python's standard library. An engine that does not share th
 therefore gets planc's sources in the runner's base image, and nothing is built.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import sys
@@ -13,6 +11,8 @@ import tarfile
 from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
+
+lazy from docker.errors import DockerException, NotFound
 
 import planc_host
 import planc_runtime
@@ -33,8 +33,6 @@ _TIMEOUT = 180
 
 def missing_capabilities(api: Any, engine: Description) -> dict[str, str]:
     """Return what `docker` lacks on an engine, with the reasons. Raises CannotRun if unknown."""
-    from docker.errors import DockerException
-
     try:
         if engine.needs_runner():
             image = _base_image(api, engine)
@@ -50,8 +48,6 @@ def missing_capabilities(api: Any, engine: Description) -> dict[str, str]:
 
 
 def _base_image(api: Any, engine: Description) -> str:
-    from docker.errors import NotFound
-
     name = runner_context.base_image()
     try:
         image = api.inspect_image(name)
@@ -82,8 +78,6 @@ def _settings(image: str, python: str, path: list[str], mounts: list[Any]) -> di
 
 
 def _run(api: Any, settings: dict[str, Any], files: bytes = b"") -> Any:
-    from docker.errors import DockerException
-
     container = api.create_container_from_config(settings)["Id"]
     try:
         if files:

@@ -6,8 +6,6 @@ program. It passes the filter's listener to the server (`launcher_server`), wait
 has applied the active faults, and executes the program.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import struct

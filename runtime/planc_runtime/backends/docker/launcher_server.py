@@ -2,8 +2,6 @@
 launchers.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import selectors

@@ -2,8 +2,6 @@
 network.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket
@@ -12,6 +10,8 @@ from collections.abc import Iterable, Mapping
 from itertools import product
 from pathlib import Path
 from typing import Any
+
+lazy from docker.errors import DockerException
 
 from planc_host.system_calls import namespaces
 from planc_runtime.backends.docker import host_commands, host_image_builder, netns_server
@@ -126,8 +126,6 @@ def _listen(folder: Path) -> socket.socket:
 
 
 def _start(engine: EngineClient, run_labels: Labels, image: str, names: Path) -> Any:
-    from docker.errors import DockerException
-
     try:
         return _run(engine, run_labels, image, names)
     except DockerException as error:

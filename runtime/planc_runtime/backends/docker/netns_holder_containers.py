@@ -9,13 +9,13 @@ filter, which would triple its start-up time. A node with Compose's `network_mod
 no holder, and joins that of the other node.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
+
+lazy from docker.errors import DockerException
 
 from planc_runtime.backends.docker import container_options, host_image_builder, launcher
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
@@ -88,8 +88,6 @@ class NetworkHolders:
         await asyncio.gather(*self._tasks.values(), return_exceptions=True)
 
     async def _make(self, node: str, settings: Container) -> str:
-        from docker.errors import DockerException
-
         try:
             holder, pid = await self.engine.request(self._start, node, settings)
         except DockerException as error:

@@ -9,8 +9,6 @@ its own namespace, without the engine's bridge or the host's firewall.
 It is started as `python -I -S -c ... main(folder)` and connects to a socket in that directory.
 """
 
-from __future__ import annotations
-
 import os
 import selectors
 import signal

@@ -2,14 +2,12 @@
 container.
 """
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import signal
 import time
 from collections.abc import Awaitable, Callable, Hashable, Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from planc_runtime.backend_support.file_damage import Volumes
 from planc_runtime.backend_support.local_storage import LocalLog
@@ -36,9 +34,8 @@ from planc_runtime.interfaces.images import Healthcheck
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
 from planc_runtime.linux.coverage_snapshot.snapshot import TIMEOUT as SAVE_TIMEOUT
 from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules, State
-
-if TYPE_CHECKING:
-    from planc_runtime.interfaces.stack_dumps import StackDump
+lazy from planc_runtime.interfaces.stack_dumps import StackDump
+lazy from planc_runtime.linux.stack_dumper import discarding_output, dump_stacks
 
 PERIOD = CPU_PERIOD
 _LISTEN_TIMEOUT = 15.0
@@ -281,8 +278,6 @@ class DockerNode:
 
     async def kill_with_stack_traces(self) -> list[StackDump]:
         """See `DumpsStacks`."""
-        from planc_runtime.linux.stack_dumper import discarding_output, dump_stacks
-
         incarnation, container, log = self.incarnation, self.container, self.log.path.resolve()
         if incarnation is None or container is None or not incarnation.pid:
             return []

@@ -8,8 +8,6 @@
 Some commands are left to a program of this host; see `ContainerCommands.run`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

@@ -5,8 +5,6 @@ touch them therefore run in a fork of the netns server, which can write only to 
 scenario.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import pickle

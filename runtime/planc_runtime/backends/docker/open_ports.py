@@ -1,7 +1,5 @@
 """Watcher of the TCP ports that a container listens on, which is far cheaper than a probe in it."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re

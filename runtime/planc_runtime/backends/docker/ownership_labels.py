@@ -5,8 +5,6 @@ The labels are the only thing that distinguishes planc's containers from others.
 identified by its pid, start time and host, so a reused pid is not mistaken for it.
 """
 
-from __future__ import annotations
-
 import os
 import uuid
 from collections.abc import Mapping

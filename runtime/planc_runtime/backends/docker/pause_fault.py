@@ -1,7 +1,5 @@
 """Fault that pauses a node by freezing its container's control group."""
 
-from __future__ import annotations
-
 from planc_runtime.backend_support.pause_handle import PauseHandle
 from planc_runtime.backends.docker.node import DockerNode
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped

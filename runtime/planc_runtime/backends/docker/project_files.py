@@ -5,8 +5,6 @@ there: a node with `sandbox`, a node's command that runs outside any container, 
 a test command that planc adds.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Sequence

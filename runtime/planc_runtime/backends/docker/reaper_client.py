@@ -5,8 +5,6 @@ If a reaper is killed together with its test process, the containers remain unti
 starts. That world removes all containers and volumes whose owner has exited.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

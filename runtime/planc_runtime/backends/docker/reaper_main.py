@@ -11,8 +11,6 @@ LEFTOVERS is a JSON object with the fields of `Leftovers`. The exit status is 0 
 Otherwise it is 1, with a message on standard error.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 import os

@@ -4,8 +4,6 @@ An image may have no shell, no C library and no Python, so a program that planc 
 depend on nothing. The machine code is a loop over a table of calls, and everything else is data.
 """
 
-from __future__ import annotations
-
 import errno
 import platform
 import struct

@@ -1,7 +1,5 @@
 """The hosts that `--allow-host` names, and the record of connections to any other host."""
 
-from __future__ import annotations
-
 import contextlib
 import ipaddress
 import socket

@@ -4,8 +4,6 @@ It sees every socket of Python in planc's process and in the Python processes of
 code. It does not see the sockets of C libraries, such as libpq, or those of commands.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import json

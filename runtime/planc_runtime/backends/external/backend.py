@@ -1,7 +1,5 @@
 """Entry point of the `external` backend."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 from planc_runtime.backends.external.allowed_hosts import AllowedHosts

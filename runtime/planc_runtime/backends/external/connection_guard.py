@@ -10,8 +10,6 @@ process. The guard's own thread needs the interpreter lock, which a C library ma
 connects. Drivers and user code therefore run in Python processes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import contextvars
@@ -26,6 +24,7 @@ from planc_host.platform_support import LINUX, host_system
 from planc_host.system_calls.processes import STOP_SIGNALS
 from planc_runtime.backends.external.allowed_hosts import AllowedHosts
 from planc_runtime.backends.external.audit_filter import AuditFilter
+lazy from planc_runtime.backends.external.seccomp_filter import SeccompFilter
 
 _SIGNAL_CHECK_INTERVAL = 0.05
 """The kernel may deliver a signal to another thread, which does not end this thread's wait."""
@@ -46,8 +45,6 @@ class ConnectionGuard:
         self._thread = ThreadPoolExecutor(1, "planc-external")
         self._filter: _Filter
         if host_system() == LINUX:
-            from planc_runtime.backends.external.seccomp_filter import SeccompFilter
-
             self._filter = SeccompFilter(self._thread)
         else:
             self._filter = AuditFilter()

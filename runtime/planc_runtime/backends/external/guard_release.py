@@ -4,8 +4,6 @@ A server that a hook has started keeps the seccomp filter. Without a listener, a
 connections would fail. This process permits them, and exits with the last filtered process.
 """
 
-from __future__ import annotations
-
 import os
 import select
 

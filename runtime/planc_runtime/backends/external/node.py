@@ -1,7 +1,5 @@
 """Node that is a running server, of which planc knows only the address."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 from pathlib import Path

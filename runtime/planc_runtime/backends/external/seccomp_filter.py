@@ -1,7 +1,5 @@
 """The guard's filter on Linux, which sees the calls of all code in a thread and its children."""
 
-from __future__ import annotations
-
 import errno
 import os
 import select

@@ -1,7 +1,5 @@
 """World whose nodes are running servers. Clients, commands and user code run on this host."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import contextvars

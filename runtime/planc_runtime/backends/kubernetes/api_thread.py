@@ -1,7 +1,5 @@
 """A second API client in a thread of its own, for the synchronous methods of `NodeFiles`."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import threading

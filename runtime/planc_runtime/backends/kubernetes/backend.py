@@ -1,16 +1,13 @@
 """Entry point of the `kubernetes` backend, which runs a scenario from inside the runner pod."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING
 
 from planc_runtime.backend_support import interruptible_loop
 from planc_runtime.interfaces.backend import Settings, Traits, World
 from planc_runtime.kubernetes_api.settings import RunSettings
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.kubernetes.api_thread import Connect
+lazy from planc_runtime.backends.kubernetes.api_thread import Connect
+lazy from planc_runtime.backends.kubernetes.world import KubernetesWorld
+lazy from planc_runtime.kubernetes_api.client import Client
 
 
 class KubernetesBackend:
@@ -25,9 +22,6 @@ class KubernetesBackend:
     def execute[T](self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` and close the world on every exit path, including Ctrl-C."""
         run = self._run or RunSettings.from_environment()
-        # Outside a runner pod, the extra that these modules need may not be installed.
-        from planc_runtime.backends.kubernetes.world import KubernetesWorld
-        from planc_runtime.kubernetes_api.client import Client
 
         async def in_cluster() -> Client:
             return Client.in_cluster(run.namespace)

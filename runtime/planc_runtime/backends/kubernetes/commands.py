@@ -1,7 +1,5 @@
 """Runners of commands: in the container of a node, and in the runner pod itself."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

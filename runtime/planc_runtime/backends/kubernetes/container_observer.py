@@ -3,8 +3,6 @@
 It copies their logs and records their exits. A node's own container is left to `ReleaseNode`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable, Iterator

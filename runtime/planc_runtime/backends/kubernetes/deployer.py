@@ -4,8 +4,6 @@ Every object gets the run's label and owner, so the cluster removes it even if t
 Nothing that already exists is overwritten, and only objects with a recorded UID are deleted.
 """
 
-from __future__ import annotations
-
 import asyncio
 import copy
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """The faults that remove pods through the API: deletion, eviction and the drain of a node."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import Counter

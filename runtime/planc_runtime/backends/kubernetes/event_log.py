@@ -1,7 +1,5 @@
 """The Kubernetes events of a scenario, as a log that the report shows beside those of the nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path

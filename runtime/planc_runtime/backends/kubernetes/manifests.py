@@ -1,7 +1,5 @@
 """Renderer of a release's objects, from manifest files and from a Helm chart."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

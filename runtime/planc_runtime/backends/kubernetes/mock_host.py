@@ -1,7 +1,5 @@
 """The host of a mock, which listens in the runner pod and runs no program."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Mapping
 from pathlib import Path

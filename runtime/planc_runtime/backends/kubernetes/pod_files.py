@@ -1,7 +1,5 @@
 """Read-only access to the files of a release's container, through its own `cat` and `find`."""
 
-from __future__ import annotations
-
 import errno
 import posixpath
 import tempfile

@@ -1,7 +1,5 @@
 """Copier of a container's log from the API server to a file, across restarts and replacements."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Callable
 from contextlib import aclosing, suppress

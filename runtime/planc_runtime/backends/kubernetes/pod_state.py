@@ -1,7 +1,5 @@
 """The facts about a pod that planc uses, extracted from its API object."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field
 

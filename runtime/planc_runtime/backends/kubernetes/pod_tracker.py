@@ -4,21 +4,16 @@ A pod of a StatefulSet always returns to the node that had its name. Any other n
 node whose pod has ended or is terminating.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import aclosing
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
 from planc_runtime.backends.kubernetes.pod_state import PodState, controller_of, pod_order
 from planc_runtime.errors import CannotRun
 from planc_runtime.kubernetes_api.resources import PODS, Object
 from planc_runtime.kubernetes_api.settings import COMPONENT_LABEL
-
-if TYPE_CHECKING:
-    from planc_runtime.kubernetes_api.client import Client
+lazy from planc_runtime.kubernetes_api.client import Client
 
 Listener = Callable[[str, PodState, PodState], None]
 """Receives the name of a node, and the states of its pod before and after a change."""

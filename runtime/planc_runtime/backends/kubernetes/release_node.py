@@ -1,7 +1,5 @@
 """A node whose pod belongs to a deployed or adopted release, so that kubelet runs its program."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Coroutine

@@ -1,7 +1,5 @@
 """The clusters of a scenario that are deployed or adopted: their pods, health and rollouts."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from contextlib import suppress

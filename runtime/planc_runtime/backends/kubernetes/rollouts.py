@@ -1,7 +1,5 @@
 """Rollouts of a cluster through its StatefulSet or Deployment, and their reversal when adopted."""
 
-from __future__ import annotations
-
 import asyncio
 import copy
 import time

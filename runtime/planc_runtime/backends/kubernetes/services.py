@@ -4,8 +4,6 @@ A Service that is wrong must be used all the same, because users would use it. I
 enough to look for one that leads to the plan's port.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Collection, Iterator, Mapping, Sequence

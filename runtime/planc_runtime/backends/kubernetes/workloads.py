@@ -1,7 +1,5 @@
 """The StatefulSets and Deployments that control pods: their selectors, templates and progress."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 

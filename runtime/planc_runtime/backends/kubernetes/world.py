@@ -1,7 +1,5 @@
 """The world of one scenario on the `kubernetes` backend."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 from collections.abc import Iterable, Mapping, Sequence

@@ -5,8 +5,6 @@ Each has its own node supervisor, so all its processes exit with it, or with the
 latest.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import os
@@ -23,6 +21,8 @@ from planc_runtime.interfaces.backend import HostCommand, RunningCommand, Settin
 from planc_runtime.interfaces.node import Launch
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.supervisor.client import Incarnation, SupervisorClient
+lazy from planc_runtime.backends.local.setups.configuration import Configuration
+lazy from planc_runtime.backends.local.setups.runner import SetupRunner
 
 RecordSync = Callable[[str | None], Awaitable[None]]
 _LAST_EXIT = 1.0
@@ -127,9 +127,6 @@ class CommandLauncher:
 
         if command.setup is None or launch is None:
             return await start(None)
-        from planc_runtime.backends.local.setups.configuration import Configuration
-        from planc_runtime.backends.local.setups.runner import SetupRunner
-
         empty_outputs()  # The caller reads them even if a copy replaces the command.
         file = self._directory / NAMES / f"{host}.hosts"
         hosts = file.read_text("utf-8") if file.exists() else ""

@@ -2,8 +2,6 @@
 process.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 from planc_runtime.backend_support import interruptible_loop

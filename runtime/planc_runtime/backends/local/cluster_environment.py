@@ -2,8 +2,6 @@
 directories.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import contextvars
@@ -13,7 +11,7 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from pathlib import Path
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_host.file_view.stale_views import stale_readers
 from planc_host.output_folders import JOURNALS
@@ -60,10 +58,9 @@ from planc_runtime.linux.proxy.network import RedirectNetwork
 from planc_runtime.linux.proxy.route_resolver import PROXY_OCTET
 from planc_runtime.linux.supervisor.client import SupervisorClient
 from planc_vocabulary.disk_outcomes import ChosenOutcome
-
-if TYPE_CHECKING:
-    from planc_runtime.interfaces.sandboxes import Locate, SandboxHolder
-    from planc_runtime.interfaces.setups import SharedSetup
+lazy from planc_runtime.backends.local.setups.shared_runner import SharedRunner
+lazy from planc_runtime.interfaces.sandboxes import Locate, SandboxHolder
+lazy from planc_runtime.interfaces.setups import SharedSetup
 
 ON_ANY_NETWORK = frozenset(
     {"crash", "stop", "restart", "pause", "signal", "crash_child", "probe", "hang_up"}
@@ -242,8 +239,6 @@ class LocalWorld(InterceptedWorld):
 
     async def share_setup(self, setup: SharedSetup) -> None:
         """See `SharesSetups`."""
-        from planc_runtime.backends.local.setups.shared_runner import SharedRunner
-
         has_left_process = self._commands.has_left_process
         await SharedRunner(
             setup,

@@ -1,7 +1,5 @@
 """The copy-on-write view of this host's files that the nodes of one scenario share."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Callable

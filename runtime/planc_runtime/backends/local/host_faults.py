@@ -1,14 +1,11 @@
 """Injection of clock, disk and resource limit faults into nodes that run as local processes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter, defaultdict
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from random import Random
-from typing import TYPE_CHECKING
 
 from planc_runtime.backend_support import fault_effect_reports, file_damage
 from planc_runtime.backend_support.installed_code import NOT_READY
@@ -26,10 +23,8 @@ from planc_runtime.linux.host_faults.fault_handle import (
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.host_faults.power_loss import roll_back
 from planc_vocabulary.disk_outcomes import ChosenOutcome
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.local.node import LocalNode
-    from planc_runtime.linux.supervisor.client import SupervisorClient
+lazy from planc_runtime.backends.local.node import LocalNode
+lazy from planc_runtime.linux.supervisor.client import SupervisorClient
 
 
 class LocalHostFaults:

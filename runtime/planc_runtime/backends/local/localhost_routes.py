@@ -1,7 +1,5 @@
 """The routes from the localhost of a node with `sandbox` to the clusters that it depends on."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from contextlib import closing, suppress

@@ -2,8 +2,6 @@
 process.
 """
 
-from __future__ import annotations
-
 import contextvars
 import socket
 from collections.abc import Callable, Mapping

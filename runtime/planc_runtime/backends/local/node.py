@@ -2,8 +2,6 @@
 process.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal
@@ -12,7 +10,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_host.atomic_files import discard
 from planc_runtime.backend_support.launch import command_line, node_coverage
@@ -29,9 +27,8 @@ from planc_runtime.linux.host_faults.fault_rule_merging import ActiveRules
 from planc_runtime.linux.host_faults.write_journal import sync_saved
 from planc_runtime.linux.process import process_tree_signals
 from planc_runtime.linux.supervisor.client import Exit, Incarnation, SupervisorClient
-
-if TYPE_CHECKING:
-    from planc_runtime.interfaces.stack_dumps import StackDump
+lazy from planc_runtime.interfaces.stack_dumps import StackDump
+lazy from planc_runtime.linux.stack_dumper import discarding_output, dump_stacks
 
 _CLEAN_SHUTDOWN = 300.0
 """The seconds for a shutdown that must complete, even if the disk is busy."""
@@ -215,8 +212,6 @@ class LocalNode:
 
     async def kill_with_stack_traces(self) -> list[StackDump]:
         """See `DumpsStacks`."""
-        from planc_runtime.linux.stack_dumper import discarding_output, dump_stacks
-
         if (incarnation := self.incarnation) is None:
             return []
         await self._save_coverage(incarnation, signal.SIGKILL)

@@ -1,7 +1,5 @@
 """Fault that pauses and resumes all processes of a local node with SIGSTOP and SIGCONT."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_runtime.backend_support.pause_handle import PauseHandle

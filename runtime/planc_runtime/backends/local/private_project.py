@@ -3,8 +3,6 @@
 They are a view of the whole host if the kernel allows that, and else a copy of the project.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -21,6 +19,7 @@ from planc_runtime.linux.detection.network_mode import FILE_VIEW
 from planc_runtime.linux.netns.network import NetnsNetwork
 from planc_runtime.linux.netns.rpc_client import NetnsError
 lazy from planc_host.confinement import Confinement
+lazy from planc_host.file_view.withheld import restore_in_copy
 
 
 class PrivateProject:
@@ -68,8 +67,6 @@ class PrivateProject:
         if self.view is not None:
             return self.view.holder(withheld)
         if self._copy is not None and withheld is not None and not self._has_withheld:
-            from planc_host.file_view.withheld import restore_in_copy
-
             restore_in_copy(self._copy, withheld)
             self._has_withheld = True
         return None

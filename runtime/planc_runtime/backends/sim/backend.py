@@ -2,8 +2,6 @@
 simulator.
 """
 
-from __future__ import annotations
-
 import asyncio
 import importlib
 import os

@@ -1,7 +1,5 @@
 """Test cluster of one scenario in the simulator, which owns its hosts, network and nodes."""
 
-from __future__ import annotations
-
 import contextvars
 import os
 import random
@@ -26,6 +24,8 @@ from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.interfaces.backend import Settings, UserCodeLimit
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_vocabulary.io_steps import AT_STEP
+lazy from planc_runtime.backends.sim.budgets.user_code_timer import UserCodeTimer
+lazy from planc_runtime.backends.sim.faults.node_steps import NodeSteps, SimStepWatch
 
 CONTROLLER = "planc"
 """The name of the host that the scenario itself runs on."""
@@ -56,8 +56,6 @@ class SimWorld(FaultMixin, WatchedWorld):
         self._host_processes: dict[str, Process] = {}
         self._pids = 0
         if AT_STEP in settings.faults:
-            from planc_runtime.backends.sim.faults.node_steps import SimStepWatch
-
             self._steps = SimStepWatch(loop)
         self.real_sockets = native_sockets.real_sockets()
         """The sockets of this interpreter that existed before the run."""
@@ -103,8 +101,6 @@ class SimWorld(FaultMixin, WatchedWorld):
         self.loop.modules.enable_user_code()
 
     def limit_user_code(self, limit: UserCodeLimit, module: str) -> None:
-        from planc_runtime.backends.sim.budgets.user_code_timer import UserCodeTimer
-
         self.loop.user_code_timer = UserCodeTimer(self.loop, limit, module)
 
     def now(self) -> float:
@@ -213,8 +209,6 @@ class SimWorld(FaultMixin, WatchedWorld):
             routes = launch.sandbox.localhost.items()
             node.host.localhost = {port: self.network.hosts[to].address for port, to in routes}
         if self._steps is not None:
-            from planc_runtime.backends.sim.faults.node_steps import NodeSteps
-
             incarnation.steps = NodeSteps(incarnation, self._steps)
         self.incarnations.append(incarnation)
         self.loop.processes.append(incarnation)

@@ -1,7 +1,5 @@
 """Calls with which a library's stand-in for a real server reports itself and its limits."""
 
-from __future__ import annotations
-
 from typing import NoReturn
 
 from planc_host.platform_support import ON_LOCAL, with_backend

@@ -1,7 +1,5 @@
 """Errors that halt a simulation (deadlock, livelock, stall), and the code locations they report."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import linecache
@@ -9,17 +7,14 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from functools import partial
 from types import AsyncGeneratorType, CodeType, CoroutineType, FrameType, GeneratorType
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy from asyncio import Task
 
 from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.sim.processes.package_sharing_policy import is_installed
 from planc_runtime.errors import Inconclusive
 from planc_vocabulary.phrases import first_few
-
-if TYPE_CHECKING:
-    from asyncio import Task
-
-    from planc_runtime.backends.sim.scheduling.callbacks import Callback
+lazy from planc_runtime.backends.sim.scheduling.callbacks import Callback
 
 _MAX_SHOWN = 40
 _SUSPENDED = {

@@ -1,7 +1,5 @@
 """Simulated host: the clock, ports, disk and resource limits that outlive its processes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 

@@ -2,8 +2,6 @@
 program.
 """
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import traceback
@@ -21,7 +19,7 @@ from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 
 _RUNNING = NodeState.RUNNING

@@ -4,15 +4,11 @@ Every such error is also recorded. A service that catches it and continues does 
 would in production, and the verdict must reflect that.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import Any, NoReturn
 
 from planc_runtime.backends.sim.processes.current_process import PROCESS
 from planc_runtime.errors import NotSupported
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.processes.process import Process
+lazy from planc_runtime.backends.sim.processes.process import Process
 
 
 def raise_unsupported(process: Process | None, what: str, help: str) -> NoReturn:

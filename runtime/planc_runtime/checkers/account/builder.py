@@ -1,7 +1,5 @@
 """Builder of the account of a failed check: its last right answer and its first wrong one."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice

@@ -1,7 +1,5 @@
 """What a read of a register, a collection or a counter says about one acknowledged write."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """What each replica holds of the write with which a violation is explained."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc_runtime.checkers.account.builder import data_of_keys, request_text

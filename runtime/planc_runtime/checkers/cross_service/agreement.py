@@ -8,8 +8,6 @@ One agreeing read proves little if a source alternates, as replicas behind a loa
 difference that returns therefore keeps its age, and must then stay away for several reads.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass, field

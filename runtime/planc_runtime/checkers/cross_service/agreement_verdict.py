@@ -1,7 +1,5 @@
 """Verdict and evidence of `CALL agrees with CALL`, from the final state of its comparisons."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice, product

@@ -1,7 +1,5 @@
 """Verdict and evidence of `every acknowledged OPERATION appears ...`, from a checker's findings."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, get_args

@@ -5,8 +5,6 @@ duplicate or a refused operation is a violation in any snapshot. A missing opera
 a snapshot that began at or after the deadline, and so is the row of one that must never appear.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Formatting of operations and their faults for the evidence of an invariant across services."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc_runtime.checkers.operation_formatting import value_text

@@ -4,8 +4,6 @@
 differs from an id only in what the operation supplied shows that the two can match.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """The choice of the operations of an aimed load whose records are read back one by one."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

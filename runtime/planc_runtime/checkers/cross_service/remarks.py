@@ -1,7 +1,5 @@
 """Remarks on what the invariants across services have seen without failing, or have not covered."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 from typing import NamedTuple
 

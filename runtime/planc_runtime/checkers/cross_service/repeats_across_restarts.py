@@ -4,8 +4,6 @@ A service that keeps its idempotency keys in memory removes every duplicate, exc
 attempt preceded a restart. A flow that repeats a request at once almost never sends such a pair.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from math import inf
 from typing import Any

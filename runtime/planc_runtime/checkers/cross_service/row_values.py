@@ -5,8 +5,6 @@ read as a number or a boolean only in a field where a real one was seen, so that
 and "1.10" stay different.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable, Iterable, Mapping
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Linearizability checker (Herlihy and Wing, 1990) for registers, collections and locks."""
 
-from __future__ import annotations
-
 from planc_runtime.checkers.linearizable.check import check_object, linearizable
 from planc_runtime.checkers.linearizable.model_registry import MODELS
 from planc_runtime.checkers.linearizable.models import ILLEGAL, Model

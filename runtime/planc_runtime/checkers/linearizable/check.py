@@ -1,7 +1,5 @@
 """Entry point of the linearizability checker, which picks the fastest exact method per object."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Any
@@ -35,6 +33,11 @@ from planc_runtime.checkers.verdicts import (
 )
 from planc_runtime.history import History, Outcome, Verdict
 from planc_vocabulary.phrases import plural
+lazy from planc_runtime.checkers.linearizable.earliest_violation import (
+    calls_until,
+    earliest_violation,
+)
+lazy from planc_runtime.checkers.linearizable.failed_writes import with_likely_write
 
 _WANTED = "linearizable"
 
@@ -66,10 +69,6 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
             return inconclusive(_WANTED, str(error))
         if isinstance(result, Violation):
             if not options.get(ANY_VIOLATION):
-                from planc_runtime.checkers.linearizable.earliest_violation import (
-                    earliest_violation,
-                )
-
                 result = earliest_violation(model, calls, result, budget)
                 model, result = _earliest_of_all(model, result, unchecked, budget)
             return _failure(model, result, history)
@@ -96,11 +95,6 @@ def _earliest_of_all(
     model: Model, found: Violation, others: Iterable[tuple[Model, list[Call]]], budget: Budget
 ) -> tuple[Model, Violation]:
     """Return the violation of another object if that one gave a wrong answer sooner."""
-    from planc_runtime.checkers.linearizable.earliest_violation import (
-        calls_until,
-        earliest_violation,
-    )
-
     for other, calls in others:
         assert found.culprit is not None
         if not (earlier := calls_until(other, calls, found.culprit.end)):
@@ -116,8 +110,6 @@ def _earliest_of_all(
 
 def _failure(model: Model, found: Violation, history: History) -> Verdict:
     if found.unwritten is not None:
-        from planc_runtime.checkers.linearizable.failed_writes import with_likely_write
-
         found = with_likely_write(model, found, history)
     against = found.against
     return violated(

@@ -2,8 +2,6 @@
 linearizability checking.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Hashable, Sequence
 from typing import Any, ClassVar

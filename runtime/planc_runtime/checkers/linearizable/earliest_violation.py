@@ -4,8 +4,6 @@ The history up to any moment is linearizable if the whole history is. So there i
 response first makes it invalid, and a bisection over the responses finds that call.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ The checker ignores failed operations and compares whole values, so its countere
 the likely cause.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from planc_runtime.checkers.linearizable.call_record import Call

@@ -6,8 +6,6 @@ algorithm therefore supports initial values without special cases. Counterexampl
 synthetic operations.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 from math import inf, isnan

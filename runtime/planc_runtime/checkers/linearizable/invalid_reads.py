@@ -1,7 +1,5 @@
 """Explanation of an invalid read of a register by the one call that contradicts it."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Sequence
 
 from planc_runtime.checkers.linearizable.call_record import Call

@@ -10,8 +10,6 @@ renews a lease that it does not hold. A release by a former owner has no effect.
 lease is free is valid, because a service may be slow to notice that a lease has expired.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import replace
 from math import inf, isnan

@@ -9,8 +9,6 @@ invalid. There are four reductions:
 - Any other call is made indeterminate, so that it may take effect at any time or never.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 

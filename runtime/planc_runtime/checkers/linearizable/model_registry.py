@@ -2,8 +2,6 @@
 names.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from planc_runtime.checkers.linearizable.container_models import (

@@ -10,8 +10,6 @@ select it:
 - acquire and release select a lock. With a time to live or renew, they select a lease.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar, Final, Protocol

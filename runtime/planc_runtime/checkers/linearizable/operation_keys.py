@@ -1,7 +1,5 @@
 """Model-independent extraction of the key that an operation acts on."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 
 from planc_runtime.history import Operation

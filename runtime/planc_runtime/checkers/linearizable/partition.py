@@ -2,8 +2,6 @@
 separately.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from typing import Any
 
@@ -14,6 +12,10 @@ from planc_runtime.checkers.linearizable.models import Custom, Model
 from planc_runtime.checkers.linearizable.operation_keys import key_of
 from planc_runtime.checkers.operation_formatting import format_value
 from planc_runtime.history import History, Operation, Outcome
+lazy from planc_runtime.checkers.linearizable.initial_values import (
+    initial_calls,
+    initial_value_error,
+)
 
 _ELEMENT = Element()
 
@@ -52,11 +54,6 @@ def partition_history(
             objects.setdefault((model.name, name), (model, []))[1].append(call)
     first = options.get("initial")
     if first is not None:
-        from planc_runtime.checkers.linearizable.initial_values import (
-            initial_calls,
-            initial_value_error,
-        )
-
         for model, calls in objects.values():
             if isinstance(model, Custom):
                 continue

@@ -1,7 +1,5 @@
 """Result types for the linearizability check of one object: linearizable, violated or undecided."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 

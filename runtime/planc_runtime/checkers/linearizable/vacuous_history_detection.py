@@ -5,8 +5,6 @@ Such a history must not pass, because it tested nothing. It must not fail either
 acknowledged, a value that no client wrote may be the initial state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Mapping
 from typing import Any
 

@@ -8,8 +8,6 @@ in `checkers.measures.interval_comparison`; its `value` is for tables and trends
 `engine.judge.overload_correction` evaluates each measure again for a busy host.
 """
 
-from __future__ import annotations
-
 from planc_runtime.checkers.measures.evaluate import better_when, counted, measure, sampled
 from planc_runtime.checkers.measures.measurement import Measurement
 

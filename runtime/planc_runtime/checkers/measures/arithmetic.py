@@ -1,20 +1,15 @@
 """Arithmetic on measurements. The result's interval has every value that the operands allow."""
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Sequence
 from functools import reduce
 from itertools import product
 from math import inf, isfinite, isnan
-from typing import TYPE_CHECKING
+lazy from fractions import Fraction
 
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_vocabulary.decimals import fraction_of
-
-if TYPE_CHECKING:
-    from fractions import Fraction
 
 _OPERATORS = {"+": operator.add, "-": operator.sub, "*": operator.mul, "/": operator.truediv}
 _LARGEST_COUNT = 10_000_000

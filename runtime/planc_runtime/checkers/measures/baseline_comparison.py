@@ -9,8 +9,6 @@ distribution. The method assumes no latency distribution and is robust against o
 blocks the interval is wide, not wrong.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """The time from the scheduled start of a write until each of its subscribers received it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from math import inf
@@ -14,13 +12,12 @@ from planc_runtime.checkers.subscriptions import Subscription, subscriptions
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.phrases import plural
+lazy from planc_runtime.checkers.stream_delivery import interrupted, never_connected
 
 
 @per_window("delivery latency", default_stat="mean", counts_refusals=False)
 def _delivery_latency(inputs: MeasureInput) -> Measurement:
     found, _ = subscriptions(inputs.shared.operations)
-    from planc_runtime.checkers.stream_delivery import interrupted, never_connected
-
     if reason := never_connected(found) if found else "add `subscribers` to the workload":
         return no_measurement("s", f"no delivery could be timed: {reason}")
     if reason := interrupted(found):

@@ -2,26 +2,29 @@
 history.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
-from planc_runtime.checkers.measures.registry import MeasureInput, Part, Reading, implementations
-from planc_runtime.checkers.measures.sample_filtering_and_reclassification import (
-    DOUBTFUL_REFUSALS,
-    in_window,
-    with_first_answers,
-    without_doubtful_refusals,
-)
-from planc_runtime.checkers.measures.time_slice_metrics import measure_part
 from planc_runtime.history import History, Operation, Timeline, Window
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation_kinds import FLOW, REQUEST, kind_of
 from planc_runtime.history.windows import NO_RESPONSE, WindowKind
 from planc_vocabulary.measures import MEASURES_BY_LABEL, METRIC
+lazy from planc_runtime.checkers.measures.registry import (
+    MeasureInput,
+    Part,
+    Reading,
+    implementations,
+)
+lazy from planc_runtime.checkers.measures.sample_filtering_and_reclassification import (
+    DOUBTFUL_REFUSALS,
+    in_window,
+    with_first_answers,
+    without_doubtful_refusals,
+)
+lazy from planc_runtime.checkers.measures.time_slice_metrics import measure_part
 
 MEASURES = tuple(label for label in MEASURES_BY_LABEL if label != METRIC)
 """The names that `measure` accepts. Metrics have their own entry point, `of_metric`."""

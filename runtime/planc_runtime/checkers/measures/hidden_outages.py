@@ -4,8 +4,6 @@ A service that never reconnects to its database works again once it is restarted
 an end, but is no evidence that the system recovers from the fault that began it.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

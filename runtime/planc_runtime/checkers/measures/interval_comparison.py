@@ -5,8 +5,6 @@ A comparison passes if it holds for every pair of values, fails if it holds for 
 otherwise inconclusive. Negation, `and` and `or` then follow Kleene's logic.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from planc_runtime.history.verdict import Result

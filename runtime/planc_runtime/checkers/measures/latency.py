@@ -9,8 +9,6 @@ Percentiles are exact and use the nearest rank, without buckets or interpolation
 smallest observed latency that at least 99 % of the operations did not exceed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from heapq import nlargest
@@ -29,6 +27,7 @@ from planc_runtime.interfaces.reply_class import OUT_OF_TIME, ReplyClass, is_dec
 from planc_runtime.interfaces.unit_formatting import show
 from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import PERIOD
+lazy from planc_runtime.checkers.error_summary import most_common_error
 
 _WORST = 5
 
@@ -93,8 +92,6 @@ def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Me
 
 
 def _lower_bound_reason(unserved: Sequence[Operation], total: int) -> str:
-    from planc_runtime.checkers.error_summary import most_common_error
-
     common, error = most_common_error(unserved)
     count = f"{len(unserved):,} of {plural(total, 'operation')} were not served"
     count = "nothing was served" if len(unserved) == total else count

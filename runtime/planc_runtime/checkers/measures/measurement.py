@@ -1,14 +1,12 @@
 """Data type for a measured performance value and the interval that contains its true value."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import isinf
 from typing import Any
 
 from planc_runtime.checkers.measures.interval_comparison import Bounds
-from planc_runtime.interfaces.unit_formatting import show
+lazy from planc_runtime.interfaces.unit_formatting import show
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,8 +4,6 @@ An error is not always one of them. If a plan expects that no write succeeds dur
 its timeouts are right, and the writes that were acknowledged are wrong.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from math import inf

@@ -5,8 +5,6 @@ while requests kept failing. It was observed down until the next served request.
 down since the previous one.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Container, Iterator, Sequence

@@ -5,8 +5,6 @@ down. It lasts until every kind of operation that worked before is served again.
 lasts until the load ends is a lower bound, and so is a recovery that only a later restart brought.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace

@@ -3,8 +3,6 @@
 Only the value counts, as a string. Keys, field names and protocol overhead do not.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

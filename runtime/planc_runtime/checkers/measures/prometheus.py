@@ -14,8 +14,6 @@ the first at or after its end. The engine scrapes at every run, fault and mark, 
 most the duration of one scrape. After a gap, the last scrape before the edge is used instead.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import replace

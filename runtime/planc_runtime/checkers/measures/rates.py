@@ -6,8 +6,6 @@ deliberate refusals, such as a mismatched cas (see `Operation.served`). For the 
 see `outages`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ A module of this package implements a row of `planc_vocabulary.measures` by deco
 with `@per_part` or `@per_window`. The registry imports all the modules, so none has to be listed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache

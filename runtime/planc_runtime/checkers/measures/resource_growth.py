@@ -12,8 +12,6 @@ A leak that begins late fits badly too, but goes on. The growth is therefore at 
 a climb that lasts until the last reading.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Filters that select operations for measures, and count lasting rejections as errors."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

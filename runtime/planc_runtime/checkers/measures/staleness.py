@@ -9,8 +9,6 @@ No read is left out. If its writer is unknown, or if an operation whose effect i
 replaced the value, its age is an interval.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence

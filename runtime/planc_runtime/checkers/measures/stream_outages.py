@@ -1,7 +1,5 @@
 """Detection of the outages of subscribers, which the requests of a workload do not show."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import groupby
 from math import inf

@@ -2,14 +2,13 @@
 comparison.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement
 from planc_runtime.checkers.measures.registry import Part, implementations
 from planc_runtime.history import Intervals
+lazy from planc_runtime.checkers.measures.latency import least_samples
 
 _EPSILON = 1e-9
 
@@ -21,8 +20,6 @@ def supports_blocks(name: str) -> bool:
 
 def least_operations(name: str, stat: str | None) -> int:
     """Return the minimum number of operations per block for a meaningful value."""
-    from planc_runtime.checkers.measures.latency import least_samples
-
     default = implementations()[name].default_stat
     return least_samples(stat or default) if default else 1
 

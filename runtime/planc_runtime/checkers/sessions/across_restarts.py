@@ -1,7 +1,5 @@
 """Sessions across restarts: their linked processes, and the restarts that none has tested."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 from math import inf

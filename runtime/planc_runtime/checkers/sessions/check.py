@@ -15,8 +15,6 @@ it first. Versions are identified by value. A read of a value that was written t
 so is an empty read of a key that was deleted.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

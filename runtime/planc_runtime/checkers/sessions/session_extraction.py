@@ -1,7 +1,5 @@
 """Partitioning of a history into sessions, with each read traced to the write that it observed."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Hashable, Mapping, Sequence

@@ -5,10 +5,8 @@ Observations" (VLDB 2020). Reads reveal the version order of each key, which imp
 between transactions. An anomaly is either a read of a forbidden value or a dependency cycle.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
 from planc_runtime.checkers.operation_formatting import value_text
@@ -35,9 +33,7 @@ from planc_runtime.checkers.transactions.violation_reports import (
 from planc_runtime.checkers.verdicts import inconclusive, passed
 from planc_runtime.history import History, Verdict
 from planc_vocabulary.phrases import plural
-
-if TYPE_CHECKING:
-    from planc_runtime.checkers import HistoryCheck
+lazy from planc_runtime.checkers import HistoryCheck
 
 
 def isolated(

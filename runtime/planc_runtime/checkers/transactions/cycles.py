@@ -4,8 +4,6 @@ The existence of a cycle is always decided exactly. The search for the shortest 
 effort, so in a component of thousands of transactions the result may not be minimal.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections import deque
 from collections.abc import Collection, Iterator, Sequence

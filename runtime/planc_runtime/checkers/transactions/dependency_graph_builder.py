@@ -1,7 +1,5 @@
 """Construction of the transaction dependency graph, and detection of G1b and lost updates."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Hashable, Sequence

@@ -2,8 +2,6 @@
 cycles.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Sequence
 
 from planc_runtime.checkers.operation_formatting import value_text

@@ -1,7 +1,5 @@
 """Step-by-step explanation of why no version order exists for the writes of a key."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from planc_runtime.checkers.operation_formatting import describe, value_text

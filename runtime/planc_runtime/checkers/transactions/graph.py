@@ -6,8 +6,6 @@ same process) and realtime (invoked after the other completed). Nodes numbered `
 waypoint has the kind `via` and is ignored when a cycle is classified.
 """
 
-from __future__ import annotations
-
 from array import array
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -77,9 +75,10 @@ def components(size: int, sources: array[int], targets: array[int]) -> list[list
 def by_scipy(size: int, sources: array[int], targets: array[int]) -> list[list[int]] | None:
     """Compute the components with scipy. Return None if it is not installed."""
     try:
-        import numpy
-        from scipy.sparse import coo_array
-        from scipy.sparse.csgraph import connected_components
+        # These packages are optional.
+        import numpy  # noqa: PLC0415
+        from scipy.sparse import coo_array  # noqa: PLC0415
+        from scipy.sparse.csgraph import connected_components  # noqa: PLC0415
     except ImportError:
         return None
     ones = numpy.ones(len(sources), dtype=numpy.int8)

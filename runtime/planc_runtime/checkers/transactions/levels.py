@@ -6,8 +6,6 @@ serializability. A level with session or realtime order also forbids the cycles 
 close.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_runtime.checkers.transactions.graph import Kind

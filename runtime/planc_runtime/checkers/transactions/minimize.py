@@ -2,8 +2,6 @@
 counterexample.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget

@@ -9,8 +9,6 @@ Transactional Consistency", OOPSLA 2019). The remaining orders are guessed, and 
 are tried if a guess closes a cycle. The problem is NP-complete (Papadimitriou 1979).
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass

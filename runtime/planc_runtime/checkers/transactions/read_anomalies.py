@@ -4,8 +4,6 @@ A value written by an aborted transaction is not a version. It is removed from t
 the rest can be checked independently. Under read uncommitted, all uncommitted values are removed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from typing import Any
 

@@ -7,8 +7,6 @@ whose elements it contains. For registers, the writes observed together imply a 
 must be acyclic in combination with the write-read dependencies.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Sequence
 from typing import Any

@@ -8,8 +8,6 @@ write) each count as a transaction, so isolation can be checked on any key-value
 reads of ok transactions count.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import dataclass
 from typing import Any, NamedTuple

@@ -6,8 +6,6 @@ transaction that reads a version and then writes creates its successor. A read o
 own writes reveals the version that it wrote on top of.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -6,8 +6,6 @@ that fails, the neighbouring transactions are reordered too. A subset without an
 violation. The whole history is rechecked until no cycle remains.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
 

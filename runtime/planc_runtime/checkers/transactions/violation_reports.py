@@ -1,7 +1,5 @@
 """Conversion of isolation anomalies to failed verdicts, with names and explanations."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from planc_runtime.checkers.budget import Budget

@@ -8,8 +8,6 @@ transactions stays valid for a subset, and the first attempt already orders tran
 different cycles.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

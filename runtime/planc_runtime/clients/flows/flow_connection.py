@@ -4,8 +4,6 @@ A flow has one task. Requests on the fast path follow each other in callbacks, a
 over only for a pause or a request on the slow path.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Sequence
 from functools import partial

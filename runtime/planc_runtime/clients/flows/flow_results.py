@@ -1,7 +1,5 @@
 """What a flow keeps of the reply to a named call, and the errors after which it goes on."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

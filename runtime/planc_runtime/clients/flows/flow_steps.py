@@ -3,8 +3,6 @@
 A flow ends `fail` only if none of its requests can have taken effect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container, Generator, Sequence
 from dataclasses import dataclass, field
 from math import inf

@@ -1,7 +1,5 @@
 """State of one gRPC call: the messages that have arrived, and how the call ended."""
 
-from __future__ import annotations
-
 import asyncio
 import struct
 import zlib

@@ -4,8 +4,6 @@ A complete gRPC library would retry calls, and would hide whether a server had r
 outcome of an operation depends on both.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from dataclasses import replace

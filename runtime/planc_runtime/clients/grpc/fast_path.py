@@ -4,8 +4,6 @@ It touches only frames that leave the header compression state unchanged. At the
 it replays the call into h2, which continues as if it had handled the call from the start.
 """
 
-from __future__ import annotations
-
 import struct
 from functools import lru_cache
 

@@ -1,7 +1,5 @@
 """Sources of a method's descriptor: the generated module, or server reflection."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import contextmanager

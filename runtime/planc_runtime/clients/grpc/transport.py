@@ -1,7 +1,5 @@
 """Transport for gRPC clients, with the rules that turn a status into an outcome."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import math

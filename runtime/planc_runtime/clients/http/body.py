@@ -1,7 +1,5 @@
 """Decoding of HTTP response bodies: content codings, charsets and JSON."""
 
-from __future__ import annotations
-
 import codecs
 import zlib
 from collections.abc import Callable, Mapping
@@ -18,6 +16,7 @@ from planc_runtime.plan.expressions.undecodable_body import CUT_BY_FAULT, Undeco
 from planc_runtime.plan.html.page_text import UTF_8, in_charset
 from planc_runtime.plan.values.evaluation_errors import BodyTruncated
 from planc_runtime.results.known_secrets import SECRETS
+lazy from planc_runtime.plan.html.charsets import charset_of_page, decoded, first_known
 
 MAX_DECODED = MAX_REPLY
 """The largest size in bytes to which a compressed body may expand."""
@@ -170,11 +169,8 @@ def _text(headers: Mapping[str, str], content: bytes) -> str:
 
 def _decoded(content: bytes, charset: str, errors: str = "strict") -> str:
     # Only Python's codec for UTF-16 follows a byte order mark.
-    if charset not in (UTF_8, "utf-16"):
-        from planc_runtime.plan.html.charsets import decoded, first_known
-
-        if known := first_known([charset]):
-            return decoded(content, known, errors)
+    if charset not in (UTF_8, "utf-16") and (known := first_known([charset])):
+        return decoded(content, known, errors)
     return content.decode(charset, errors)
 
 
@@ -190,8 +186,6 @@ def _charset(headers: Mapping[str, str], content: bytes) -> str | None:
     if _is_page(headers, content):
         if label == UTF_8 and not content.startswith(_ANY_WIDE_MARK):
             return label
-        from planc_runtime.plan.html.charsets import charset_of_page
-
         return charset_of_page(content, label, is_xml=_media_type(headers).endswith("xml"))
     if _is_charset(label):
         return label

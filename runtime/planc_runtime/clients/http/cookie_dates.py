@@ -4,8 +4,6 @@ Browsers accept far more than the date formats of HTTP, which the standard libra
 that is misread keeps a cookie that the server has deleted.
 """
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime
 

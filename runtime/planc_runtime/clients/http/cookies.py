@@ -5,8 +5,6 @@ library cannot express that, and it costs more than the rest of a request. A cli
 gives that site a name, so with `Host: localhost:8080` it gets a `Secure` cookie back without TLS.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import time
@@ -18,6 +16,7 @@ from urllib.parse import unquote
 
 from planc_runtime.clients.http.parser import CookieLines
 from planc_runtime.clients.http.request import HttpRequest
+lazy from planc_runtime.clients.http.cookie_dates import parse_cookie_date
 
 NODES = ""
 """The host under which the cookies of all nodes are stored."""
@@ -222,8 +221,6 @@ def _lifetime(attributes: Sequence[tuple[str, str]], date: str | None) -> float:
         if name == "max-age" and _MAX_AGE.fullmatch(text):
             return float(text)
     for text in (text for name, text in reversed(attributes) if name == "expires"):
-        from planc_runtime.clients.http.cookie_dates import parse_cookie_date
-
         if (expires := parse_cookie_date(text)) is not None:
             now = parse_cookie_date(date or "")
             return expires - (time.time() if now is None else now)

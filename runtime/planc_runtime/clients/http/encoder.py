@@ -1,7 +1,5 @@
 """HTTP/1.1 request encoder for workloads, calls, steps and probes. It caches repeated parts."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from functools import lru_cache

@@ -5,8 +5,6 @@ one step. Every other response (fragmented, folded, malformed, or delimited by t
 connection) is passed to h11. Both paths give the same results.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from functools import lru_cache

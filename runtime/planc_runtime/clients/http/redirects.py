@@ -5,8 +5,6 @@ took effect and gives the location of the result. 301 and 302 are followed only 
 they do not reveal whether a write took effect (RFC 9110, 15.4).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from urllib.parse import SplitResult, urljoin, urlsplit

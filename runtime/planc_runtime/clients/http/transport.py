@@ -5,8 +5,6 @@ A client sends one request at a time to one address. `encoder` builds the bytes,
 take a compiled fast path that gives the same results.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Parsing of absolute request URLs into an endpoint and a request."""
 
-from __future__ import annotations
-
 import base64
 import re
 import ssl

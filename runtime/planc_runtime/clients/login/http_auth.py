@@ -4,8 +4,6 @@ The client logs in at the target node before its first operation. It logs in aga
 rejects the token, for example after a restart, and just before a stated lifetime is over.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

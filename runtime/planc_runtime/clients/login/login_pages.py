@@ -1,7 +1,5 @@
 """The pages of a login. A form application reports a lost session by a redirect to one of them."""
 
-from __future__ import annotations
-
 from urllib.parse import urljoin, urlsplit
 
 from planc_runtime.clients.http.parser import HttpResponse

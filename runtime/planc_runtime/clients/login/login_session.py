@@ -1,7 +1,5 @@
 """The session that a login of `auth call` has opened, and the lifetime that the service gave it."""
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import urlsafe_b64decode

@@ -4,8 +4,6 @@ Servers make password checks slow and limit their rate, so a login for each conn
 no capacity for the operations under test.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Callable, Mapping, Sequence

@@ -4,8 +4,6 @@ A connection keeps its session until that is rejected, even if another one has l
 Otherwise each login would invalidate the CSRF tokens of the flows in progress, and cause the next.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Transport that runs one command per operation, such as etcdctl or a vendor's CLI."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

@@ -4,8 +4,6 @@ The protocol is documented in docs/how-to/write-a-client.md. Answers are checked
 misspelled field or a doubtful `fail` would otherwise become a wrong verdict.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_runtime.clients.errors import NotSent, Unsendable

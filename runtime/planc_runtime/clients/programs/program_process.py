@@ -1,7 +1,5 @@
 """One process of a client's program, which answers one request at a time."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

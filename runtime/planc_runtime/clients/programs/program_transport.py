@@ -5,8 +5,6 @@ outcome definite once a request has been written. A process that does not answer
 so that it can neither answer late nor work off a backlog of requests.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

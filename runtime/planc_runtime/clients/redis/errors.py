@@ -5,8 +5,6 @@ what it wrote before an error, and it can return any error text. For scripts, on
 that the server gives before the first write count.
 """
 
-from __future__ import annotations
-
 import re
 
 _BEFORE_ANY_WRITE = re.compile(

@@ -1,7 +1,5 @@
 """Encoder of commands and parser of replies for RESP, the Redis wire protocol."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import lru_cache
 from typing import Any, NamedTuple

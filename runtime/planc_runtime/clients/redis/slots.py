@@ -1,7 +1,5 @@
 """Slot map of a Redis Cluster, which finds the node that serves a command's key."""
 
-from __future__ import annotations
-
 import re
 from binascii import crc_hqx
 from collections.abc import Sequence

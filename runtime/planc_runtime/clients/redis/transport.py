@@ -3,8 +3,6 @@
 A connection error is a definite failure only if the command had not been sent.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import asdict

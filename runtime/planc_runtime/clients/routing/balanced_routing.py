@@ -5,8 +5,6 @@ early or removed too late, and only a kept one meets a node that ends without cl
 Half of the HTTP clients therefore keep their connection, and the others replace it.
 """
 
-from __future__ import annotations
-
 import math
 import random
 from collections.abc import Callable, Sequence

@@ -4,8 +4,6 @@ Without it, a node that is broken after its restart would never be asked again, 
 would gather on the node that the faults have disturbed least.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from planc_runtime.clients.routing.router import RoutedConnection

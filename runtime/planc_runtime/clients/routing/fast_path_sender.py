@@ -1,7 +1,5 @@
 """Low-overhead sender of a client's operations, which uses callbacks instead of asyncio tasks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Protocol
 

@@ -1,7 +1,5 @@
 """Timing of the clients that give up on a request during `cut connections ... mid request`."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from random import Random

@@ -4,8 +4,6 @@ An operation moves to another node only after a definite failure. A request that
 never sent twice.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import random

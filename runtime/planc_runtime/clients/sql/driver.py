@@ -4,8 +4,6 @@ It runs in the same place as user code and may block. Errors are returned as dat
 error code and says whether the transaction may have been committed.
 """
 
-from __future__ import annotations
-
 import contextlib
 import importlib
 import math

@@ -4,8 +4,6 @@ With `PGHOSTADDR=127.0.0.1` in the shell, libpq takes `host=10.0.0.2` only as a 
 connects to the developer's own server. The drivers of the other products have no such setting.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager

@@ -5,8 +5,6 @@ query a database's lock waits, so a step counts as blocked after `patience` seco
 decides whether that was long enough.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable, Sequence

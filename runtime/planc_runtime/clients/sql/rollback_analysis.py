@@ -4,8 +4,6 @@ A statement counts as atomic only if that is certain. Procedures, implicit commi
 non-transactional tables all keep their changes after an error.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from functools import lru_cache

@@ -3,8 +3,6 @@
 An operation is one query, a fixed transaction, or a transaction of steps.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor

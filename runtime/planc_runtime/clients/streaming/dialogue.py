@@ -4,8 +4,6 @@ graphql-ws, Socket.IO and STOMP all need one. A dialogue only observes the messa
 it cannot hide one from a subscriber.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Transport for server-sent events. h11 reads the response, and httpx decodes its body."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import AsyncIterator, Mapping

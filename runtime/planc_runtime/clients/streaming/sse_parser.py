@@ -4,8 +4,6 @@ httpx-sse cannot tell an event with empty data from a block without data, which 
 holds back a line that ends with CR.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

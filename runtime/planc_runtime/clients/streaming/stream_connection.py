@@ -1,7 +1,5 @@
 """TCP connection that queues what a server pushes, for server-sent events and WebSocket."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Mapping

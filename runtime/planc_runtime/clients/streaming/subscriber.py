@@ -1,7 +1,5 @@
 """Subscriber that keeps one stream open, reconnects, and reports what it receives."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from functools import partial

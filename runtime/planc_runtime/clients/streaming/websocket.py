@@ -4,8 +4,6 @@ A message that may have been sent is never sent again. After a timeout its conne
 that a late response cannot be mistaken for the response to the next request.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 from contextlib import suppress

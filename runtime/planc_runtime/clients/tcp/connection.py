@@ -1,7 +1,5 @@
 """TCP connections that carry one request at a time, and a per-client pool of them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from functools import partial

@@ -7,8 +7,6 @@ the kernel and Python evicts both from the CPU caches. Other event loops, in par
 simulator's, use their own transports.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import select

@@ -1,7 +1,5 @@
 """Transport for line-based TCP protocols: it sends a line and reads the lines of its reply."""
 
-from __future__ import annotations
-
 import asyncio
 
 from planc_runtime.clients.errors import MAX_REPLY, NoResponse, NotSent, ReplyTooLarge, Unsendable

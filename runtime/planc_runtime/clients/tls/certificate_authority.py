@@ -3,19 +3,21 @@
 Its key never leaves memory.
 """
 
-from __future__ import annotations
-
 import datetime
 import ipaddress
 import itertools
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy from cryptography import x509
+lazy from cryptography.hazmat.primitives import hashes
+lazy from cryptography.hazmat.primitives import serialization as s
+lazy from cryptography.hazmat.primitives.asymmetric import ec, ed25519
+lazy from cryptography.hazmat.primitives.serialization import Encoding
+lazy from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from planc_host.program_lookup import install_extra
 from planc_runtime.errors import NotInstalled
-
-if TYPE_CHECKING:
-    from cryptography import x509
 
 _BEGIN, _PAST, _FUTURE = (datetime.datetime(year, 1, 1) for year in (2000, 2001, 2049))
 """Validity dates are fixed, because node clocks may be skewed and the simulator's is virtual."""
@@ -29,7 +31,8 @@ class CertificateAuthority:
         Byte-for-byte reproducible runs need this, but not every server supports Ed25519.
         """
         try:
-            import cryptography  # noqa: F401
+            # The package is optional, and its absence must be reported before its first use.
+            import cryptography  # noqa: F401, PLC0415
         except ModuleNotFoundError:
             raise NotInstalled(
                 "certificates need the Python package 'cryptography'",
@@ -42,8 +45,6 @@ class CertificateAuthority:
         self.certificate = _pem(self._signed(self._name, self._key, (), _FUTURE, authority=True))
 
     def new_key(self) -> Any:
-        from cryptography.hazmat.primitives.asymmetric import ec, ed25519
-
         if self._fixed_length:
             return ed25519.Ed25519PrivateKey.generate()
         return ec.generate_private_key(ec.SECP256R1())
@@ -69,10 +70,6 @@ class CertificateAuthority:
         *,
         authority: bool = False,
     ) -> x509.Certificate:
-        from cryptography import x509
-        from cryptography.hazmat.primitives import hashes
-        from cryptography.x509.oid import ExtendedKeyUsageOID
-
         uses = [ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]
         issuer_key = self._key.public_key()
         builder = (
@@ -97,29 +94,20 @@ class CertificateAuthority:
 
 def key_pem(key: Any) -> str:
     """Serialize a private key as unencrypted PEM."""
-    from cryptography.hazmat.primitives import serialization as s
-
     form = s.PrivateFormat.PKCS8
     text: bytes = key.private_bytes(s.Encoding.PEM, form, s.NoEncryption())
     return text.decode()
 
 
 def _pem(certificate: x509.Certificate) -> str:
-    from cryptography.hazmat.primitives.serialization import Encoding
-
     return certificate.public_bytes(Encoding.PEM).decode()
 
 
 def _name(common: str) -> x509.Name:
-    from cryptography import x509
-    from cryptography.x509.oid import NameOID
-
     return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common)])
 
 
 def _general_name(place: str) -> x509.GeneralName:
-    from cryptography import x509
-
     try:
         return x509.IPAddress(ipaddress.ip_address(place))
     except ValueError:
@@ -127,8 +115,6 @@ def _general_name(place: str) -> x509.GeneralName:
 
 
 def _usage(*, signs: bool) -> x509.KeyUsage:
-    from cryptography import x509
-
     return x509.KeyUsage(
         digital_signature=True,
         key_encipherment=not signs,

@@ -1,7 +1,5 @@
 """TLS configuration of a client: trusted authority, certificate and protocol version."""
 
-from __future__ import annotations
-
 import ssl
 import warnings
 from dataclasses import dataclass

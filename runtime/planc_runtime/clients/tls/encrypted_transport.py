@@ -4,8 +4,6 @@ asyncio's implementation costs more than the rest of a workload, and it cannot w
 of `epoll_transport`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from typing import Any

@@ -1,7 +1,5 @@
 """TLS handshake errors, and their translation from OpenSSL codes into plain descriptions."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 from typing import TypeGuard

@@ -1,7 +1,5 @@
 """The certificate authorities that this host trusts, for servers that planc did not start."""
 
-from __future__ import annotations
-
 import re
 import ssl
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Helper that opens a TCP connection as asyncio streams, with or without TLS."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 

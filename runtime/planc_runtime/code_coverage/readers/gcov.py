@@ -1,7 +1,5 @@
 """Reader for the counters of `gcc --coverage`, which uses gcov's JSON output."""
 
-from __future__ import annotations
-
 import json
 import os
 import posixpath

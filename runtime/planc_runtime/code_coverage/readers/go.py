@@ -1,7 +1,5 @@
 """Reader for the counters of `go build -cover`, which uses `go tool covdata`."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

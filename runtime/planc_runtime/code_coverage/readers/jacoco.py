@@ -1,7 +1,5 @@
 """Reader for the execution data of the JaCoCo agent, which uses JaCoCo's command line tool."""
 
-from __future__ import annotations
-
 import io
 import posixpath
 import re

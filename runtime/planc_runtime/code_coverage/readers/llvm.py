@@ -1,7 +1,5 @@
 """Reader for LLVM's source-based coverage of Rust, C and C++, which uses `llvm-cov`."""
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Reader for the data files of coverage.py, which also analyzes the source."""
 
-from __future__ import annotations
-
 import glob
 import os
 import warnings

@@ -1,7 +1,5 @@
 """Helpers that the readers share: running a language's tool, and naming the files it reports."""
 
-from __future__ import annotations
-
 import glob
 import os
 import re

@@ -1,7 +1,5 @@
 """Reader for the files of `NODE_V8_COVERAGE`, which uses c8 to apply the source maps."""
 
-from __future__ import annotations
-
 import json
 import os
 import posixpath

@@ -4,8 +4,6 @@ change.
 All changes before a read are merged into one operation, which keeps the checked history small.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -2,17 +2,16 @@
 violations.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from planc_runtime.checkers.mutual_exclusion import is_granted, owner_of
 from planc_runtime.checkers.realtime_order import completion, invocation, precedes, was_refused
 from planc_runtime.detection_power.anomaly_types import InjectedAnomaly, RecordedRun
-from planc_runtime.detection_power.history_prefixes import ended
 from planc_runtime.detection_power.history_sampling import group_by, objects, round_robin, shuffled
 from planc_runtime.history import Operation, Outcome
+lazy from planc_runtime.checkers.fencing import refused_stale_writes
+lazy from planc_runtime.checkers.mutual_exclusion import is_granted, owner_of
+lazy from planc_runtime.detection_power.history_prefixes import ended
 
 _HOLDS = frozenset({"acquire", "release", "renew"})
 _MAX_HOLDERS = 8
@@ -75,8 +74,6 @@ def repeated_tokens(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
 
 def late_writes(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
     """Make a refused write with a stale token succeed."""
-    from planc_runtime.checkers.fencing import refused_stale_writes
-
     for newer, stale in shuffled(list(refused_stale_writes(recorded.operations)), recorded.rng):
         accepted = replace(stale, outcome=Outcome.OK, value=newer.value, error=None)
         yield InjectedAnomaly("writes under an old token", [newer, accepted])

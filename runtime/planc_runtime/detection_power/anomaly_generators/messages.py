@@ -3,8 +3,6 @@
 Each checked history contains only the one or two messages involved.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace

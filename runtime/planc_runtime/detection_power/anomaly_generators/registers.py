@@ -4,8 +4,6 @@ Such a read is definitely invalid if a write was acknowledged before its invocat
 of the returned value completed before that write was invoked.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field, replace

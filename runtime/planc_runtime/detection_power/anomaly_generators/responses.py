@@ -4,8 +4,6 @@ They cover IDs, balances, replicas and custom models. No rule guarantees that th
 response is invalid, so only those that the checker detects are counted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
@@ -13,9 +11,9 @@ from typing import Any
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.realtime_order import was_refused
 from planc_runtime.detection_power.anomaly_types import InjectedAnomaly, RecordedRun
-from planc_runtime.detection_power.history_prefixes import ended, prefix_until
 from planc_runtime.detection_power.history_sampling import group_by, objects, round_robin, shuffled
 from planc_runtime.history import Operation, Outcome
+lazy from planc_runtime.detection_power.history_prefixes import ended, prefix_until
 
 
 def repeated_ids(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:

@@ -4,8 +4,6 @@ The session checkers' own rules supply the required version. The injected result
 this version had overwritten.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial

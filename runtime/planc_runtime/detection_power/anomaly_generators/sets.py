@@ -4,8 +4,6 @@ Each checked history concerns a single element. A valid history stays valid when
 are removed from its writes and reads.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any

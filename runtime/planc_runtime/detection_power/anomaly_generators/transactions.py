@@ -5,8 +5,6 @@ keys. Removing steps keeps a valid history valid as long as the writers of all r
 List elements whose writers were removed are removed too.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace

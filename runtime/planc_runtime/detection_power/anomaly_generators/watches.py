@@ -1,7 +1,5 @@
 """Generators that inject reordered, duplicated and missing watch events into a history."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

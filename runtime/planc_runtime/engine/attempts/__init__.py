@@ -14,8 +14,6 @@ further_seeds       searches for the bug of a seed from an earlier simulator
 interruption        chooses the result if a stop signal has prevented or ended a run
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import dataclass, replace
 from typing import Any, Self

@@ -1,7 +1,5 @@
 """The order of a scenario's runs. Each function may repeat all runs of the next one."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from planc_runtime.backends.catalog import traits_of
@@ -16,6 +14,11 @@ from planc_runtime.results.verdict_rule import AS_EXPECTED, is_judged
 from planc_runtime.session.request import ANY_CHECK
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run, runs_for
+lazy from planc_runtime.engine.attempts import repetitions
+lazy from planc_runtime.engine.attempts.further_seeds import with_further_seeds
+lazy from planc_runtime.engine.attempts.neighbouring_steps import with_neighbouring_steps
+lazy from planc_runtime.engine.attempts.repetitions import with_pairs, without_usual_refusals
+lazy from planc_runtime.engine.summary.joint_summary import join
 
 _WITH_PLAIN_CALLS = (
     "the scenario was repeated without the repairs of planc's private view of the files, because "
@@ -32,8 +35,6 @@ def decide(
     options = config.options
     may_move_on = options.strategy.tries_further_seeds and options.hold_fd is None
     if may_move_on and has_earlier_seed(config.declaration, options):
-        from planc_runtime.engine.attempts.further_seeds import with_further_seeds
-
         return with_further_seeds(config, _with_one_seed, repeat, repeats)
     return _with_one_seed(config)
 
@@ -55,8 +56,6 @@ def is_foreseen(run: ScenarioConfig, config: ScenarioConfig) -> bool:
 
 def _with_one_seed(config: ScenarioConfig) -> Decision[ScenarioOutcome]:
     if config.strategy.tries_neighbouring_steps:
-        from planc_runtime.engine.attempts.neighbouring_steps import with_neighbouring_steps
-
         return with_neighbouring_steps(config, _with_fixed_faults)
     return _with_fixed_faults(config)
 
@@ -71,8 +70,6 @@ def _with_fixed_faults(config: ScenarioConfig) -> Decision[ScenarioOutcome]:
         config = replace(config, follows_each_write=True)
         outcome = yield from _stress_and_declared(config)
     if any(each.notes.refused for each in outcome.runs):
-        from planc_runtime.engine.attempts.repetitions import without_usual_refusals
-
         outcome = yield from without_usual_refusals(outcome, config, _stress_and_declared)
     if outcome.summary.clean_up:
         # Only now, because an error would keep the scenario from getting its other runs.
@@ -91,8 +88,6 @@ def _stress_and_declared(config: ScenarioConfig) -> Decision[ScenarioOutcome]:
     if first.notes.needs_declared_load and first.summary.verdict is ScenarioVerdict.INCONCLUSIVE:
         return ScenarioOutcome.of((yield first.with_failures(config)))
     if _may_be_overloaded(first):
-        from planc_runtime.engine.attempts.repetitions import with_pairs
-
         first = yield from with_pairs(first, config)
     if not (first.has_verdict and _leaves_checks_open(first, runs, config)):
         return ScenarioOutcome.of(first)
@@ -100,9 +95,6 @@ def _stress_and_declared(config: ScenarioConfig) -> Decision[ScenarioOutcome]:
 
 
 def _declared_after(stress: Attempt, config: ScenarioConfig) -> Decision[ScenarioOutcome]:
-    from planc_runtime.engine.attempts import repetitions
-    from planc_runtime.engine.summary.joint_summary import join
-
     after_stress, discarded = stress.with_failures(config), None
     declared = yield after_stress
     has_leftovers = declared.notes.began_with_data and not stress.notes.began_with_data

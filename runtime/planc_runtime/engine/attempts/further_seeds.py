@@ -4,8 +4,6 @@ Such a seed gives another run than the one that was saved, so a pass does not sh
 fixed. The scenario gets the following seeds too, until one of them shows a bug.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace

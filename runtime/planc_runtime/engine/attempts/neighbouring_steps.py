@@ -4,8 +4,6 @@ A fix often removes the step that a trigger names. The scenario then runs again 
 came instead, and passes if each of them was tried and none of those runs fails.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The repetition of a run whose result cannot stand, and the account of the one it replaces."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace

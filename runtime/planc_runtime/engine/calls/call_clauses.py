@@ -1,7 +1,5 @@
 """The `timeout` and the headers of one `call` or `exec`, which replace those of its client."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """Registry of the client hosts from which a scenario's steps send their requests."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -3,8 +3,6 @@
 Such a wait ends at once, with the result that it would have had at its bound.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any

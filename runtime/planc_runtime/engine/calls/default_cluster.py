@@ -1,7 +1,5 @@
 """The choice of a cluster for a call that names no nodes."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 

@@ -2,8 +2,6 @@
 scenario.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextlib import asynccontextmanager
@@ -23,14 +21,12 @@ from planc_runtime.clients.exchange_text import content_of, exchange_of
 from planc_runtime.clients.flows.flow_steps import flow_steps
 from planc_runtime.clients.http.cookies import CookieJar
 from planc_runtime.clients.http.encoder import InvalidRequest
-from planc_runtime.clients.http.step_client import send
 from planc_runtime.clients.request_text import step_exchange
 from planc_runtime.clients.routing.router import MISDIRECTED
 from planc_runtime.clients.spec import Command, OperationSpec
 from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.clients.tcp.connection import host_port
 from planc_runtime.clients.tls.errors import failure_text
-from planc_runtime.engine.calls.call_clauses import CLAUSES
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, FAILOVER, wait_for_nodes
@@ -68,6 +64,10 @@ from planc_runtime.plan.values.excerpts import excerpt
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.rolled_back import FLUSH
+lazy from planc_runtime.clients.http.step_client import send
+lazy from planc_runtime.engine.calls.call_clauses import CLAUSES
+lazy from planc_runtime.engine.calls.form_submission import is_submitted
+lazy from planc_runtime.engine.calls.sql_interleaving_runner import play
 
 
 class _PoolKey(NamedTuple):
@@ -147,8 +147,6 @@ class CallExecutor:
         values = await self._values(args)
         reply = await self._step(client, operation, values, on, origin, location)
         if must and not reply.succeeded:
-            from planc_runtime.engine.calls.form_submission import is_submitted
-
             if is_submitted(client.operations[operation], reply):
                 return reply
             is_missing = is_not_found(client, operation, reply)
@@ -478,8 +476,6 @@ class CallExecutor:
         nodes = self.client_factory.endpoints(client, await self._nodes(client, None))
         primaries = (each for each in nodes if not (each.is_replica and each.is_replica()))
         destination = next(primaries, nodes[0])
-        from planc_runtime.engine.calls.sql_interleaving_runner import play
-
         played = play(schedule, spec, destination, self.context, level=level, showing=showing)
         return await self.as_tester(played)
 

@@ -1,7 +1,5 @@
 """Fan-out of a `call`, `exec` or `http` step that names several nodes into one step per node."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from typing import Any
@@ -27,6 +25,7 @@ from planc_runtime.plan.statements.actions import Step
 from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
 from planc_runtime.plan.values.nodeset import Each, NodeSet
 from planc_vocabulary.port_selection import having_port
+lazy from planc_runtime.engine.calls.call_clauses import with_clauses_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,8 +49,6 @@ class Fanout:
         await self.context.fetch(step.options, () if step.kind == "call" else step.arguments)
         if step.kind == "http" or step.options.keys().isdisjoint(("timeout", "headers")):
             return await self._on_each_node(step, take)
-        from planc_runtime.engine.calls.call_clauses import with_clauses_of
-
         with with_clauses_of(step, self.context.scope()):
             return await self._on_each_node(step, take)
 

@@ -1,7 +1,5 @@
 """Recognition of a submitted form, which web frameworks acknowledge with 301 or 302."""
 
-from __future__ import annotations
-
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.declarations.entities import Operation

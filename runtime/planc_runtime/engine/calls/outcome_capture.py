@@ -1,7 +1,5 @@
 """Capture of a call's success or failure, for conditions such as `expect call ... fails`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
@@ -21,6 +19,9 @@ from planc_runtime.plan.declarations.requests import NOTHING
 from planc_runtime.plan.expressions.call_conditions import CallOutcome
 from planc_runtime.plan.statements.actions import Step
 from planc_runtime.plan.values.value_formatting import show
+lazy from planc_runtime.clients.sql.transport import is_syntax_error
+lazy from planc_runtime.engine.calls.rejection_evidence import RejectionEvidence
+lazy from planc_runtime.engine.calls.unsent_call_detection import NOT_FOUND, why_unsent
 
 _SYNTAX_HELP = "a syntax error is not a rejection: fix the query, or expect the error with `has`"
 
@@ -34,9 +35,6 @@ async def ending_of(
     mortal: bool = False,
 ) -> CallOutcome:
     """Make a call and return its outcome. A call that cannot be sent has an outcome too."""
-    from planc_runtime.engine.calls.rejection_evidence import RejectionEvidence
-    from planc_runtime.engine.calls.unsent_call_detection import NOT_FOUND, why_unsent
-
     first, *rest = step.arguments
     origin = step.options.get("origin")
     evidence = RejectionEvidence(topology, faults, steps.now(), origin is not None)
@@ -59,13 +57,8 @@ async def ending_of(
                 )
                 if why := why_unsent(first, reply, faults):
                     return replace(outcome_of_reply(reply), unsent=why)
-                if first.over == "sql":
-                    from planc_runtime.clients.sql.transport import is_syntax_error
-
-                    if is_syntax_error(reply):
-                        return replace(
-                            outcome_of_reply(reply), invalid_request=True, help=_SYNTAX_HELP
-                        )
+                if first.over == "sql" and is_syntax_error(reply):
+                    return replace(outcome_of_reply(reply), invalid_request=True, help=_SYNTAX_HELP)
                 if is_not_found(first, operation, reply):
                     assume = partial(steps.assume_absent, first, operation, reply)
                     return replace(outcome_of_reply(reply), assume_absent=assume)

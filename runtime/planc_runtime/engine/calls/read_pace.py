@@ -4,8 +4,6 @@ Several checks may each read hundreds of keys at the same time. They share one l
 do not overload the application, and they wait for its rate limiter.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AbstractAsyncContextManager, suppress

@@ -4,8 +4,6 @@ A service that crashes on a request, or that never receives it, has not checked 
 counts only if the plan has caused it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Set
 from dataclasses import dataclass
 from typing import Protocol, cast

@@ -1,7 +1,5 @@
 """Finder of the nodes that could each have answered a call on a whole cluster."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from planc_runtime.engine.calls.default_cluster import DefaultCluster

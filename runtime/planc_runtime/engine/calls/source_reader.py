@@ -1,7 +1,5 @@
 """Reader of the data that an invariant across services observes through a call."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Executor of the `play` statement, which runs SQL interleavings to detect isolation anomalies."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any

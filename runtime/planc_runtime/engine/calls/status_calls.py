@@ -4,8 +4,6 @@ These calls are planc's own observations. They are in no history, and neither a 
 nor a control touches them.
 """
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field, replace
 

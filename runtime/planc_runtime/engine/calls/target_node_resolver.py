@@ -1,11 +1,9 @@
 """Resolution of the nodes that a step or a workload targets."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
@@ -14,9 +12,7 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, resolve_nodes
 from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.calls.wait_failover import WaitFailover
+lazy from planc_runtime.engine.calls.wait_failover import WaitFailover
 
 DEFAULT_NODES: ContextVar[Sequence[ClusterNode]] = ContextVar("planc_home", default=())
 """The default targets of calls while the `after ready` steps of these nodes run."""
@@ -30,8 +26,6 @@ def failing_over(condition: object) -> Iterator[None]:
     if not isinstance(condition, CallCondition) or condition.step.kind != "call" or FAILOVER.get():
         yield
         return
-    from planc_runtime.engine.calls.wait_failover import WaitFailover
-
     token = FAILOVER.set(WaitFailover(condition))
     try:
         yield

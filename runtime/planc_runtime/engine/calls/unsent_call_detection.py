@@ -4,8 +4,6 @@ Such a call did not succeed, but the system did not refuse it either. A refused 
 handshake is different: that is the system's response.
 """
 
-from __future__ import annotations
-
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome

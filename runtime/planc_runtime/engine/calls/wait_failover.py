@@ -4,8 +4,6 @@ A follower may refuse every write, which says nothing about its cluster. An answ
 is different: if the wait asked until some replica agreed, it would hide the one that is wrong.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_runtime.clients.routing.router import MISDIRECTED

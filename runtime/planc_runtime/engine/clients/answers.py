@@ -1,7 +1,5 @@
 """The definition of an error, which is the same for every protocol and every check of recovery."""
 
-from __future__ import annotations
-
 from enum import Enum, auto
 
 from planc_runtime.engine.clients.sent_operations import is_read, only_reads

@@ -6,8 +6,6 @@ uses the key. In a scenario that checks its history and runs no load, all calls 
 including reads.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable, Sequence
 from typing import Any
@@ -24,6 +22,7 @@ from planc_runtime.plan.modules.library_loader import declared
 from planc_runtime.workloads.operation_generator import explicit_meaning
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.scenario_facts import Feature
+lazy from planc_runtime.clients.redis.protocol import text_of
 
 _CHANGES = frozenset(VERBS) - {"read", "contains"}
 """The verbs that change a key. The checkers can draw no conclusion from any other verb."""
@@ -91,8 +90,6 @@ async def record_call(
     ):
         return await call
     if client.over == "redis":
-        from planc_runtime.clients.redis.protocol import text_of
-
         # Bytes are recorded in the form in which a read returns them, so that they compare equal.
         args = [text_of(each) if isinstance(each, bytes) else each for each in args]
     meaning = client.operations[name].meaning

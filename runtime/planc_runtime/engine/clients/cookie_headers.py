@@ -1,7 +1,5 @@
 """The headers of a client that use `cookie(NAME)`, and so are rendered for each request."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Binding of a dialogue's expressions to the plain functions that a WebSocket client runs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -5,8 +5,6 @@ shared by all runs. Its content is read before the scenario begins, and the scen
 only what has changed since.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Factory that turns a plan's client declarations into runnable clients with their endpoints."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -11,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from planc_host.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, STAND_INS
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.http.request import HttpRequest
+from planc_runtime.clients.login.shared_login import SharedLogin
 from planc_runtime.clients.request_text import built_text, credentials_among
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.prepared_requests import (
@@ -59,12 +58,18 @@ from planc_runtime.plan.functions.builtin_functions import reads_cookie, uses_tl
 from planc_runtime.plan.values.excerpts import excerpt
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.port_selection import declares, having_port, port_number
-lazy from planc_runtime.clients.login.shared_login import SharedLogin
-lazy from planc_runtime.clients.login.shared_login_transport import LoginUse
+lazy from planc_runtime.clients.credentials import logins_of
+lazy from planc_runtime.clients.login.http_auth import Login, TokenAuthTransport
+lazy from planc_runtime.clients.login.shared_login_transport import LoginUse, SharedLoginTransport
+lazy from planc_runtime.clients.redis.transport import RedisTransport
+lazy from planc_runtime.clients.routing import hang_ups
+lazy from planc_runtime.engine.clients.cookie_headers import with_cookie_headers
+lazy from planc_runtime.engine.clients.dialogue_binding import bound_dialogue
+lazy from planc_runtime.engine.clients.flow_binding import with_flows
+lazy from planc_runtime.engine.clients.program_binding import program_transport
 lazy from planc_runtime.engine.clients.sent_operations import is_read
 
-if TYPE_CHECKING:
-    from planc_runtime.clients.login.http_auth import Login
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.clients.routing.hang_ups import HangUps
     from planc_runtime.engine.clients.earlier_data import EarlierData
 
@@ -108,12 +113,8 @@ class ClientFactory:
         if timeout is not None:
             operations = {name: replace(op, timeout=None) for name, op in operations.items()}
         if client.cookies:
-            from planc_runtime.engine.clients.cookie_headers import with_cookie_headers
-
             operations = {k: with_cookie_headers(client, op, scope) for k, op in operations.items()}
         if any(isinstance(each.action, Flow) for each in client.operations.values()):
-            from planc_runtime.engine.clients.flow_binding import with_flows
-
             draws = self.context.rng("flows", next(self._bindings))
             operations = with_flows(client, operations, scope, draws)
         seconds = number(client.timeout if timeout is None else timeout, scope)
@@ -170,10 +171,10 @@ class ClientFactory:
     def _hang_ups_of(self, client: Client) -> HangUps | None:
         if "hang_up" not in self.config.declaration.facts.faults:
             return None
-        from planc_runtime.clients.routing.hang_ups import HangUps
-
         rng = partial(self.context.rng, "hang up", client.name)
-        found = self._hang_ups.setdefault(client, HangUps(self.topology.hang_up_switches, rng))
+        found = self._hang_ups.setdefault(
+            client, hang_ups.HangUps(self.topology.hang_up_switches, rng)
+        )
         for node in self.topology.nodes():
             found.switches_of(node.host, port_number(node.placement.ports, client.port))
         return found
@@ -183,23 +184,15 @@ class ClientFactory:
     ) -> Callable[[clients.ClientSpec], Any] | None:
         """Return the factory of the client's transport, or None for its protocol's default."""
         if client.program is not None:
-            from planc_runtime.engine.clients.program_binding import program_transport
-
             return program_transport(client, self.context.scope(), self.config, self.topology.world)
         if client.token is not None and client.token.once:
-            from planc_runtime.clients.login.shared_login_transport import SharedLoginTransport
-
             return partial(SharedLoginTransport, use=self._shared_login(client, client.token, host))
         if client.token is not None:
-            from planc_runtime.clients.login.http_auth import TokenAuthTransport
-
             return partial(TokenAuthTransport, login=self._login(client, host))
         served = (
             node for nodes in self.topology.clusters.values() for node in served_by(client, nodes)
         )
         if client.over == "redis" and any(_enables_redis_cluster(node.service) for node in served):
-            from planc_runtime.clients.redis.transport import RedisTransport
-
             return partial(RedisTransport, cluster=True)
         return None
 
@@ -242,8 +235,6 @@ class ClientFactory:
 
     def _login(self, client: Client, host: str | None) -> Login:
         """Bind the call that obtains a client's token."""
-        from planc_runtime.clients.login.http_auth import Login
-
         token, scope = client.token, self.context.scope()
         assert token is not None
         login, headers = token.client.operations[token.operation], fixed_headers(client)
@@ -278,9 +269,6 @@ class ClientFactory:
             place = node.name, node.host, port, node.ip6
             settings, kind = {**_settings(node), "machine": node.machine}, clients.Endpoint
             if client.over == "sql" or client.folder == BUNDLED_FOLDER:
-                # The table of products is slow to import, and other clients do not need it.
-                from planc_runtime.clients.credentials import logins_of
-
                 settings["logins"] = logins_of(self.topology.nodes())
             if _needs_primary(client, node, listed) and self._is_whole_cluster(client, node, nodes):
                 settings["is_replica"] = partial(_is_replica, node, nodes)
@@ -352,8 +340,6 @@ def _operation(operation: Operation, scope: Scope, absent: Any = None) -> client
     used_names = [frozenset() if each is None else each[1] for each in reads]
     dialogue = None
     if operation.dialogue:
-        from planc_runtime.engine.clients.dialogue_binding import bound_dialogue
-
         dialogue = bound_dialogue(operation, scope)
     return clients.OperationSpec(
         operation.name,

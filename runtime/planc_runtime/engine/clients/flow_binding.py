@@ -1,7 +1,5 @@
 """Binding of a flow's expressions to the plain functions that a client runs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -64,6 +62,8 @@ from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.protocols import get_protocol
+lazy from planc_runtime.engine.clients.needed_values import needed_as_text
+lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 
 
 def with_flows(
@@ -176,8 +176,6 @@ def _strict(names: clients.Scope, scope: Scope) -> Scope:
 
 
 def _call(client: Client, flow: Flow, step: FlowCall, scope: Scope) -> CallStep:
-    from planc_runtime.engine.clients.needed_values import needed_as_text
-
     poll = None
     if step.until is not None:
         until, statuses = compile_expr(step.until, scope.view)[0], awaited_statuses(step.until)
@@ -234,8 +232,6 @@ def _violation(condition: Any, scope: Scope) -> Callable[[clients.Scope], str | 
             return missing.message
         if not isinstance(condition, Expr):
             return "false"
-        from planc_runtime.plan.expressions.value_diff import evidence_lines
-
         return ", ".join(evidence_lines(condition, Scope(names, scope.view)))
 
     return violation

@@ -1,7 +1,5 @@
 """The remainder of a recorded flow: the steps that can be run again without changing anything."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace

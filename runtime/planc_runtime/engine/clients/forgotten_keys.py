@@ -4,8 +4,6 @@ Such an answer is an error, unless the key may have been deleted, or a replica m
 up. Only the whole scenario shows that, because the write may belong to a call or an earlier run.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Sequence

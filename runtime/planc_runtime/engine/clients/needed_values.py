@@ -4,8 +4,6 @@ A step has no value if a field is null, or if it got a redirect. A plan that exp
 with `or none`, or reads a key, which may be absent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

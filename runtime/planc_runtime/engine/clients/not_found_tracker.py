@@ -5,8 +5,6 @@ A call cannot wait until the end of the run to learn whether its URL is correct.
 status as "key absent" immediately, and the scenario is inconclusive if that read never finds a key.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

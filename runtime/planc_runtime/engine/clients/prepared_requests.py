@@ -1,7 +1,5 @@
 """Precomputation of the constant parts of requests, to send them faster."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Any
@@ -20,6 +18,7 @@ from planc_runtime.plan.expressions.compiled_expr import (
 from planc_runtime.plan.expressions.compound_expr import Text, deep_value
 from planc_runtime.plan.expressions.expr import Expr
 from planc_runtime.plan.values.scope import Scope, SystemView
+lazy from planc_runtime.clients.redis.protocol import bulk_string
 
 _PLAIN_VALUE = re.compile(r"[-._~0-9A-Za-z]*")
 _PLAIN_LITERAL = re.compile(r"[-._~0-9A-Za-z/?&=:,]*")
@@ -99,8 +98,6 @@ def redis_encoder(
     action: Redis, parameters: tuple[str, ...]
 ) -> Callable[[Arguments], bytes] | None:
     """Return an encoder for a Redis command, or None if its expressions cannot be compiled."""
-    from planc_runtime.clients.redis.protocol import bulk_string
-
     pieces: list[bytes | Callable[[Arguments], Any]] = [b"*%d\r\n" % len(action.words)]
     compiler = ExprCompiler.of_arguments(parameters)
     try:

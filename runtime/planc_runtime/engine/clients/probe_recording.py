@@ -4,8 +4,6 @@ A probe is in the history like any other request. Its mark keeps it out of the m
 `checkers.probe_evidence` decide what it shows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any

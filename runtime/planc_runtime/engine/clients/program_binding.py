@@ -1,7 +1,5 @@
 """Binding of a client's long-lived program to the command, folder and log of a scenario."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from functools import partial

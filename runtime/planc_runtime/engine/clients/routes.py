@@ -4,8 +4,6 @@ A follower may be stale by design if the plan keeps its clients away from it. pl
 such a node anyway, and must not hold the answer against a property.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ wants that, so it gets only a remark. A request that can show nothing but its se
 if it succeeded only after a second login, the pass would claim that a lost session had survived.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The operations that a scenario has sent, and which of them can have stored data."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc_runtime.clients.flows.flow_steps import READ_ONLY

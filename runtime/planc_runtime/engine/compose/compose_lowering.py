@@ -1,7 +1,5 @@
 """Conversion of a Compose service to the settings of a hand-written service and cluster."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Reading of a scenario's Compose stacks, with the variables of the current environment."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from dataclasses import replace

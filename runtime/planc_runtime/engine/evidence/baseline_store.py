@@ -5,8 +5,6 @@ kernel that produced it. The first runs stay the baseline until `planc run --new
 baseline would let a system get slower without limit, in steps below the threshold.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

@@ -1,7 +1,5 @@
 """The series of final reads that confirms, at one node after another, that a lag is over."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterable
 

@@ -4,8 +4,6 @@ One good read after a bad one may only have met a healthy replica. The replicas 
 caught up only when a series of reads, at one node after another, has no bad one.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass, field
@@ -20,6 +18,7 @@ from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.history import History
 from planc_runtime.history.windows import CONVERGENCE, SINGLE_NODE
 from planc_runtime.interfaces.reply_class import KEY_MISSING
+lazy from planc_runtime.engine.evidence.confirming_reads import ConfirmingReads
 
 _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 2.0
@@ -80,8 +79,6 @@ class Convergence:
 
     async def repeat_reads(self, need: RepeatedReads) -> CatchUp:
         """Repeat the final reads of the keys that the judge finds behind."""
-        from planc_runtime.engine.evidence.confirming_reads import ConfirmingReads
-
         confirming, keys, earlier = ConfirmingReads(self.final_reads), need.keys, need.keys
 
         def holds() -> bool:

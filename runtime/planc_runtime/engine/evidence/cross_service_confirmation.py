@@ -4,8 +4,6 @@ A source can alternate, as replicas behind a balancer do, and regular polls can 
 it. Consecutive reads of one call cannot. They only add violations: a failed one is ignored.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Reading them all can outlast the bound. A pass before the deadline therefore rea
 open and stops there, and the pass at the deadline always finishes.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Mapping
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ The call as written decides whether the source can be read. Each node gets a che
 one that refuses or hangs does not disturb the others. Such a node is judged as in the final reads.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Mapping
 from dataclasses import dataclass, replace

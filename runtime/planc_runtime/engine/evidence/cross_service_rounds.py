@@ -4,8 +4,6 @@ A round over many keys can outlast the bound. It always finishes, and a key that
 again in between, so that the age of its difference is known.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ first: a cluster that does not serve at all is unavailable, and its data is not 
 that acknowledges the probe but never returns it does serve, and is losing writes.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -50,6 +48,8 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.declarations.entities import Client, Workload
 from planc_vocabulary.operation_verbs import STEPS
+lazy from planc_runtime.engine.evidence.refusing_followers import leader_if_followers_refuse
+lazy from planc_runtime.engine.evidence.replica_reads import ReplicaReads
 
 _STORING_VERBS = frozenset({"write", "cas", "append"})
 _VERIFIABLE = _STORING_VERBS | COUNTS | {"delete", "add", "remove"}
@@ -115,8 +115,6 @@ class FinalReads:
 
     def _known_server(self, workload: Workload, reader: KeyReader) -> str | None:
         """Return the node at which to begin, if the others are known to refuse reads."""
-        from planc_runtime.engine.evidence.refusing_followers import leader_if_followers_refuse
-
         # The only client of a short load may never have asked a follower, but another load has.
         names = {e.name for e in self.phases.workloads if e.client is workload.client}
         own = (each for each in self.oplog.history if each.workload in names)
@@ -132,8 +130,6 @@ class FinalReads:
     async def _read_each_replica(self, reader: KeyReader, reference: Sequence[Recorded]) -> None:
         if len(reader.endpoints) < 2:
             return
-        from planc_runtime.engine.evidence.replica_reads import ReplicaReads
-
         faults = [each.record for each in self.faults.all]
         report = await ReplicaReads(reader, faults, self.phases).compare_with(reference)
         self.recorder.remark(*report.remarks)

@@ -3,11 +3,9 @@
 It sends requests and appends what came of them. It never learns a verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.engine.evidence.convergence_retries import Convergence
 from planc_runtime.engine.evidence.final_reads import FinalReads
@@ -21,13 +19,12 @@ from planc_runtime.engine.state.client_sessions import session_links
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.usercode.dispatcher import UserCode
-from planc_runtime.engine.usercode.loader import load_reference
 from planc_runtime.history import History
 from planc_runtime.history.verdict import Verdict
 from planc_vocabulary.final_read_properties import NEED_FINAL_READS
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.evidence.baseline_store import BaselineStore
+lazy from planc_runtime.engine.evidence.baseline_store import BaselineStore, store_for
+lazy from planc_runtime.engine.evidence.own_models import as_client_operations
+lazy from planc_runtime.engine.usercode.loader import load_reference
 
 _SURVIVOR_TIMEOUT = 5.0
 """Seconds to wait for a restarted cluster if the property itself requires no final reads."""
@@ -92,8 +89,6 @@ class Gatherer:
         """Run a checker with the plan's model, wherever the user's code runs."""
         history, folders = need.history, self.user_code.folders()
         if need.prop not in NEED_FINAL_READS:
-            from planc_runtime.engine.evidence.own_models import as_client_operations
-
             history = as_client_operations(history, self.phases.workloads)
         if verdict := await self.user_code.check_history(need.prop, history, need.model, folders):
             return verdict
@@ -105,8 +100,6 @@ class Gatherer:
         return self.recorder.run_results.record.rules
 
     def _baselines(self, name: str) -> BaselineStore:
-        from planc_runtime.engine.evidence.baseline_store import store_for
-
         return store_for(self.config, self.final_reads.world, self.recorder, name)
 
 

@@ -1,7 +1,5 @@
 """The requests of final reads: the probe write, and the reads of keys with their retries."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Container, Sequence
 from dataclasses import dataclass, field, replace
@@ -42,6 +40,7 @@ from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.operation_verbs import LOCAL_READ, STEPS
+lazy from planc_runtime.checkers.transactions.transaction_parser import read_result
 
 RECOVERY_TIMEOUT = 15.0
 """Seconds for which a cluster that serves may still fail a read, or lack the probe's write."""
@@ -427,8 +426,6 @@ def _lag(misses: Sequence[_Miss], read_back: object, now: float) -> Lag | None:
 
 def _as_reply_to_read(reply: Reply) -> Reply:
     """Take the value out of the reply to a transaction whose only step is a read."""
-    from planc_runtime.checkers.transactions.transaction_parser import read_result
-
     if reply.outcome is not Outcome.OK:
         return reply
     if isinstance(reply.value, list | tuple) and len(reply.value) == 1:

@@ -4,8 +4,6 @@ A backend counts packets. But a client that needs an answer before it can send i
 TLS handshake or a login, loses packets without losing the answer to any request.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import inf
 

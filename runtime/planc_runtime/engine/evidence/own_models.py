@@ -1,7 +1,5 @@
 """The form in which a plan's own model gets the final reads."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

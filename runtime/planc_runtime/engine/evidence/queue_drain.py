@@ -2,8 +2,6 @@
 from messages that are still queued.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import dataclass
 from typing import Any
@@ -31,6 +29,7 @@ from planc_runtime.results.summary import Reason
 from planc_runtime.workloads.operation_generator import explicit_meaning
 from planc_vocabulary.additions import Added
 from planc_vocabulary.result_kinds import ResultKind
+lazy from planc_runtime.engine.judge.interrupted_takes import are_accounted_for
 
 _DRAIN_TIMEOUT = 120.0
 """Seconds after which draining stops even if a queue still delivers messages."""
@@ -68,8 +67,6 @@ class QueueDrain:
                 await self._dequeue_all(consumer, consumer.endpoints, set(queue.takes), deadline)
         if not any(queue.missing() for queue, _ in self._queues()):
             return
-        from planc_runtime.engine.judge.interrupted_takes import are_accounted_for
-
         if are_accounted_for(self.oplog.history, self.faults.at_steps()):
             return
         # A message may be delayed, wait for its redelivery, or be on another node.

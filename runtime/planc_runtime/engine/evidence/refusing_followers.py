@@ -4,8 +4,6 @@ A final read waits 15 s for a node that refuses it, because that node may be sta
 show that it has lost data. A follower that refuses by design would only use up that time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from math import inf
 

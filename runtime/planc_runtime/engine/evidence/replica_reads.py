@@ -1,7 +1,5 @@
 """The final reads at each replica, which show a write that only some of the nodes have lost."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence

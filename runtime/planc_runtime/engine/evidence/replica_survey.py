@@ -4,8 +4,6 @@ They follow all checks and stay out of the history, so they change no verdict an
 They are stored in a file of their own, in the history's format.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -21,6 +19,7 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result
 from planc_runtime.history.witness import Replica, Witness
+lazy from planc_runtime.checkers.account.replicas import find_write, replicas_of
 
 FILE_NAME = "replica-reads.jsonl"
 _SURVEYED = 3
@@ -53,9 +52,6 @@ class ReplicaSurvey:
                 History(numbered).write_jsonl(folder / FILE_NAME)
 
     async def _replicas(self, witness: Witness, since: float) -> list[Replica]:
-        # A run that passes does not pay for this import.
-        from planc_runtime.checkers.account.replicas import find_write, replicas_of
-
         oplog = self.final_reads.oplog
         for history in (oplog.history, *(each.history for each in oplog.call_histories.values())):
             if (found := find_write(witness, history)) is None:

@@ -1,7 +1,5 @@
 """The result of a claim as a reader gets it, with what was learnt about a failure afterwards."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
@@ -15,6 +13,8 @@ from planc_runtime.history.witness import Replica
 from planc_runtime.results.own_records import RecordRedactor
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.result_kinds import LATE, PERIOD, UNWATCHED
+lazy from planc_runtime.checkers.lost_writes import count_text
+lazy from planc_runtime.results.account_rows import stale_copy
 
 QUOTING_FIELDS = {"evidence", "data", "witness", "story"}
 
@@ -71,9 +71,6 @@ def _reported(
 
 def _missing_write(counts: Mapping[str, Any], replicas: Sequence[Replica]) -> str:
     """Describe a write that a replica still has, and that is therefore not lost."""
-    from planc_runtime.checkers.lost_writes import count_text
-    from planc_runtime.results.account_rows import stale_copy
-
     # Only a check of messages also counts duplicates.
     is_of_writes = "lost" in counts and "duplicated" not in counts
     if not (is_of_writes and (stale := stale_copy(list(replicas)))):

@@ -3,8 +3,6 @@
 They may explain the failure, but a node that is restarted many times must not bury its text.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 

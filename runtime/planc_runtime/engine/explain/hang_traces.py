@@ -1,7 +1,5 @@
 """The account of where nodes hang, from the stack traces that are taken after the verdict."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import posixpath

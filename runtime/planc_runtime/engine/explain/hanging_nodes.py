@@ -1,7 +1,5 @@
 """The nodes that seem to hang at the end of a run, and whose stack traces are taken."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import islice
 

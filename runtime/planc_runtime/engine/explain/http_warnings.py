@@ -1,7 +1,5 @@
 """Warnings about HTTP responses in a load that limit what the checkers can conclude."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 

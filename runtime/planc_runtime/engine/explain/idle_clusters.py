@@ -1,7 +1,5 @@
 """The remark that names the declared clusters which a scenario has not started."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Any
 

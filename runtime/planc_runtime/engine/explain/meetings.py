@@ -1,7 +1,5 @@
 """What the requests of a load have met: faults, and each other on one node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from math import inf

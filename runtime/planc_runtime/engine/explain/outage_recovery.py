@@ -1,7 +1,5 @@
 """The account of whether a majority that had stopped serving came back after its fault."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from math import inf
 

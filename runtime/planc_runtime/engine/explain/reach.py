@@ -1,7 +1,5 @@
 """The counts of the conditions that a run has produced, which say what its pass is worth."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The parts of a failure's story that only its run knows: the request, the onset and the logs."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress

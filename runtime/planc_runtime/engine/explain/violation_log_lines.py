@@ -1,7 +1,5 @@
 """Selection of the log lines nearest to a violation that mention its keys, values or messages."""
 
-from __future__ import annotations
-
 import contextlib
 import heapq
 import re

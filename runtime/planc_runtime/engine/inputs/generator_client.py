@@ -1,7 +1,5 @@
 """Client for the subprocess that generates test inputs with Hypothesis."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json
@@ -20,6 +18,8 @@ from planc_runtime.errors import CannotRun, NotInstalled
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.declarations.entities import GeneratorSpec
 from planc_runtime.plan.expressions.compound_expr import deep_value
+lazy from planc_formats.json_schema.normal_form import DRAFT
+lazy from planc_runtime.plan.schemas.schema import Schema
 
 
 def generator_request(
@@ -31,11 +31,7 @@ def generator_request(
             "python": described.by,
             "folders": [str(each) for each in user_code.folders(folder)],
         }
-    from planc_runtime.plan.schemas.schema import Schema
-
     schema = Schema(deep_value(described.by, context.scope()))
-    from planc_formats.json_schema.normal_form import DRAFT
-
     return {described.form: {"$schema": DRAFT, **schema.top}}
 
 

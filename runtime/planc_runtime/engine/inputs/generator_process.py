@@ -5,8 +5,6 @@ out  {"value": ...}      in  held | failed
 out  {"done": true}, or {"error": REASON, "help": FIX}
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
@@ -18,10 +16,13 @@ from typing import Any
 from hypothesis import HealthCheck, Phase, Verbosity, given, reject, seed, settings
 from hypothesis import strategies as st
 from hypothesis.errors import Unsatisfiable
+lazy from pydantic_core import PydanticSerializationError, to_jsonable_python
 
 from planc_runtime.engine.inputs.schema_strategies import like, unlike
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.interfaces.text_conversion import bytes_text
+lazy from planc_runtime.clients.user_exception_formatting import describe_exception
+lazy from planc_runtime.engine.usercode.loader import load_reference
 
 
 class TrialFailed(Exception):
@@ -55,8 +56,6 @@ def main() -> None:
     except PlancError as error:
         message = {"error": error.message, "help": error.help}
     except Exception as error:
-        from planc_runtime.clients.user_exception_formatting import describe_exception
-
         message = {
             "error": f"{wanted.get('python', 'the schema')} raised {describe_exception(error)}"
         }
@@ -68,8 +67,6 @@ def main() -> None:
 def _strategy(wanted: dict[str, Any]) -> st.SearchStrategy[Any]:
     if "python" not in wanted:
         return like(wanted["like"]) if "like" in wanted else unlike(wanted["unlike"])
-    from planc_runtime.engine.usercode.loader import load_reference
-
     folders = [Path(folder) for folder in wanted["folders"]]
     found = load_reference(wanted["python"], folders)
     # A strategy may import more while it draws.
@@ -125,8 +122,6 @@ def search_values(
 
 def _plain(value: Any) -> Any:
     """Convert the output of a user's strategy to JSON data, including dates, ids and models."""
-    from pydantic_core import PydanticSerializationError, to_jsonable_python
-
     if isinstance(value, bytes | bytearray):
         return bytes_text(bytes(value))
     if isinstance(value, set | frozenset):

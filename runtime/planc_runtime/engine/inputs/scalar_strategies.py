@@ -1,7 +1,5 @@
 """Hypothesis strategies for numbers and strings that must satisfy several schemas at once."""
 
-from __future__ import annotations
-
 import base64
 import math
 import re

@@ -4,8 +4,6 @@ A strategy is only an approximation, so every value is validated against the sch
 used.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import partial
 from itertools import islice

@@ -4,15 +4,12 @@ A load cannot wait for the result of each value, so values are not shrunk. The s
 each unexpected outcome is reported.
 """
 
-from __future__ import annotations
-
 import contextlib
 import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.engine.inputs.generator_client import GeneratorClient, generator_request
 from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -24,6 +21,7 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.declarations.entities import Workload
 from planc_runtime.plan.values.value_formatting import as_text, show
 from planc_vocabulary.operation_semantics import GENERATED_ROLES
+lazy from planc_runtime.engine.inputs.generator_client import GeneratorClient, generator_request
 
 MAX_VALUES = 1000
 """The maximum number of values per run, after which they repeat. Each takes milliseconds to

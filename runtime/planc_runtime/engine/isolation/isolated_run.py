@@ -10,7 +10,7 @@ from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from dataclasses import replace
 from functools import partial
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from planc_host import OWN_PACKAGES
 from planc_host.file_view.entered_view import Entered
@@ -28,7 +28,9 @@ from planc_runtime.interfaces.backend import Backend, Settings, WarmsUp
 from planc_runtime.plan.expressions.project_root import ProjectRoot
 from planc_runtime.results.known_secrets import SECRETS, KnownSecrets
 from planc_vocabulary.phrases import CutLists
-lazy from planc_runtime.faults.trigger_fallback import TriggerFallback
+
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
+    from planc_runtime.faults.trigger_fallback import TriggerFallback
 
 type Execution = Callable[[ScenarioConfig, Settings], FinishedRun]
 

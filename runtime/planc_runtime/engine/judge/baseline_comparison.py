@@ -5,8 +5,6 @@ window is between two marks and there are no faults. It thus shares the host, th
 processes with the measured part. If the run has no such part, stored runs from this host are used.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial

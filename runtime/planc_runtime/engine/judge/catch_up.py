@@ -1,7 +1,5 @@
 """The excuse of final reads that were behind at first, because replicas need time to converge."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import replace
 

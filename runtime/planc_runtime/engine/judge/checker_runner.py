@@ -2,8 +2,6 @@
 anomalies.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from random import Random
 from typing import Any
@@ -14,6 +12,7 @@ from planc_runtime.detection_power import with_power
 from planc_runtime.engine.record.facts import Rules
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Result, Verdict
+lazy from planc_runtime.checkers.account.builder import with_account
 
 
 def run_checker(
@@ -31,9 +30,6 @@ def run_checker(
         return vacuous(name, "no operation was attempted")
     verdict = HISTORY_CHECKS[name](history, options=options, budget=Budget())
     if verdict.result is Result.FAILED:
-        # A run that passes does not pay for this import.
-        from planc_runtime.checkers.account.builder import with_account
-
         return with_account(name, verdict, history)
     if not (rules.measures_power and measures_power):
         return verdict

@@ -1,7 +1,5 @@
 """Negation, conjunction and disjunction of verdicts."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from planc_runtime.history.verdict import Result, Verdict

@@ -5,8 +5,6 @@ ignores it, but is inconclusive if fewer than half of its looks were decided, or
 return. No condition passes that refers to a role which no node ever had.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from planc_runtime.engine.record.claims import (

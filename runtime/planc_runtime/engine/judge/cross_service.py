@@ -4,8 +4,6 @@ The calls as written decide whether the source can be read. A single node can ad
 or the doubt that it has never answered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 It sends nothing, reads no file and has no clock, so it gives the same result on a stored record.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 
@@ -39,6 +37,13 @@ from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.verdict import Result, Verdict
 from planc_vocabulary.final_read_properties import OF_FINAL_STATE
 from planc_vocabulary.result_kinds import ResultKind
+lazy from planc_runtime.engine.judge.baseline_comparison import judge_regression
+lazy from planc_runtime.engine.judge.cross_service import judge_across_services
+lazy from planc_runtime.engine.judge.explorations import judge_exploration
+lazy from planc_runtime.engine.judge.flows import judge_flows
+lazy from planc_runtime.engine.judge.growth import judge_growth
+lazy from planc_runtime.engine.judge.logs import judge_markers, judge_matches
+lazy from planc_runtime.engine.judge.measures import judge_limit
 
 
 def judge(claim: Claim, record: RunRecord, earlier: Verdict | None = None) -> Verdict | Need[Any]:
@@ -61,19 +66,11 @@ def judge_observed(claim: Observed) -> Verdict:
     if isinstance(claim, Looked | Awaited | Watched):
         return judge_condition(claim)
     if isinstance(claim, OfFlows):
-        from planc_runtime.engine.judge.flows import judge_flows
-
         return judge_flows(claim)
     if isinstance(claim, AcrossServices):
-        from planc_runtime.engine.judge.cross_service import judge_across_services
-
         return judge_across_services(claim)
     if isinstance(claim, Explored):
-        from planc_runtime.engine.judge.explorations import judge_exploration
-
         return judge_exploration(claim)
-    from planc_runtime.engine.judge.logs import judge_markers, judge_matches
-
     return judge_matches(claim) if isinstance(claim, SearchedLogs) else judge_markers(claim)
 
 
@@ -88,16 +85,10 @@ def _verdict(claim: Claim, record: RunRecord) -> Verdict:
             return _of_history(claim, record, gathers=True, measures_power=True)
         # The other rules are imported late, because many scenarios need none of them.
         case Limit():
-            from planc_runtime.engine.judge.measures import judge_limit
-
             return judge_limit(claim, record)
         case NoRegression():
-            from planc_runtime.engine.judge.baseline_comparison import judge_regression
-
             return judge_regression(claim, record)
         case NoGrowth():
-            from planc_runtime.engine.judge.growth import judge_growth
-
             return judge_growth(claim)
         case Compound(connective="not"):
             return negated(_verdict(claim.parts[0], record))

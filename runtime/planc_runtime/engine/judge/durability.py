@@ -1,7 +1,5 @@
 """The verdict on `no acknowledged write is lost`, for what loads and calls have written."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any

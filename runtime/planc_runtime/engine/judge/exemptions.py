@@ -3,8 +3,6 @@
 The check of the recovery asks here before it probes, so that it does not wait for what is exempt.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 

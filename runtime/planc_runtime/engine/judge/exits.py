@@ -4,8 +4,6 @@ A restart policy exists so that a program can exit while something that it needs
 Such exits are expected during start-up and around faults. Repeated exits at any other time are not.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from planc_runtime.engine.judge.findings import Finding

@@ -1,7 +1,5 @@
 """The excuses that a pass of `explore together` rests on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc_runtime.engine.record.claims import Explored

@@ -1,10 +1,7 @@
 """The conditions that a run must have produced before its pass means anything."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.engine.judge.overlaps import count_overlaps
@@ -13,9 +10,7 @@ from planc_runtime.engine.record.facts import DivisionFacts
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.results.detection_power import KEY
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.judge.side_evidence import SideEvidence
+lazy from planc_runtime.engine.judge.side_evidence import SideEvidence
 
 OVERLAPS = "overlaps"
 """The entry of a verdict's data with the number of conflicting operations that overlapped."""
@@ -58,6 +53,4 @@ def unasked_sides(record: RunRecord, workloads: Collection[str], *, probed: bool
 def sides_of(record: RunRecord) -> SideEvidence | None:
     if not (divisions := record.facts(DivisionFacts)):
         return None
-    from planc_runtime.engine.judge.side_evidence import SideEvidence
-
     return SideEvidence(record.history, record.loads, divisions)

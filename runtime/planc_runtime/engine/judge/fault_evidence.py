@@ -2,8 +2,6 @@
 faults.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
@@ -26,6 +24,9 @@ from planc_vocabulary.faults import FREEZING, HEALED_BY_START
 from planc_vocabulary.phrases import first_few
 from planc_vocabulary.result_kinds import Routine
 from planc_vocabulary.windowed_properties import OF_SESSIONS
+lazy from planc_runtime.checkers.fencing import is_accepted
+lazy from planc_runtime.checkers.held_locks import HeldLocks
+lazy from planc_runtime.checkers.sessions.across_restarts import untested_restarts
 
 OF_MESSAGES = frozenset({"at-least-once", "exactly-once", "queue-total"})
 _DATA_PROPERTIES = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}
@@ -82,8 +83,6 @@ def lacks_sessions(prop: str, history: History, faults: Sequence[Fault]) -> bool
     """Return whether some restart has not been tested for a property of sessions."""
     if prop not in OF_SESSIONS or not (restarts := _restarts(faults)):
         return False
-    from planc_runtime.checkers.sessions.across_restarts import untested_restarts
-
     return bool(untested_restarts(prop, history, restarts))
 
 
@@ -105,8 +104,6 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
             _inconclusive(verdict, _not_read_back(untested[0], evidence)) if untested else verdict
         )
     if prop in OF_SESSIONS:
-        from planc_runtime.checkers.sessions.across_restarts import untested_restarts
-
         # A restart after the last response is no part of the history.
         last = max((o.invoked for o in normalize_history(history) if o.served), default=0.0)
         if untested := untested_restarts(prop, history, [f for f in restarts if f.start <= last]):
@@ -116,8 +113,6 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
             )
             return _inconclusive(verdict, reason)
     if noun := _SEQUENCE_PROPERTIES.get(prop):
-        from planc_runtime.checkers.fencing import is_accepted
-
         issued = [
             o.invoked
             for o in normalize_history(history)
@@ -137,9 +132,6 @@ def locked_across(verdict: Verdict, history: History, faults: Sequence[Fault]) -
     restarts = _restarts(faults)
     if verdict.result is not Result.PASSED or not restarts:
         return verdict
-    # Imported late, because few plans have locks.
-    from planc_runtime.checkers.held_locks import HeldLocks
-
     locks = HeldLocks(normalize_history(history))
     threats = [fault for fault in restarts if locks.threatens(fault)]
     tested = {fault.line for fault in threats if locks.spans(fault)}

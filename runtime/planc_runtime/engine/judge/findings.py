@@ -1,7 +1,5 @@
 """A claim with its present verdict."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 

@@ -4,8 +4,6 @@ A flow that stops early never evaluates its `expect`, and the flows that stop ar
 that the defect has hit. A pass therefore needs an excuse for each of them.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from math import inf

@@ -1,7 +1,5 @@
 """The verdict on `levels off`."""
 
-from __future__ import annotations
-
 from planc_runtime.checkers.growth_trend import Trend, trend_of
 from planc_runtime.engine.record.claims import NoGrowth
 from planc_runtime.history.verdict import Result, Verdict

@@ -1,7 +1,5 @@
 """The faults that were not applied or had no effect, so that a pass says nothing about them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from planc_runtime.engine.judge.findings import Finding

@@ -4,8 +4,6 @@ The checkers cannot tell that message from a lost one, because any dequeue witho
 have removed any message. A fault at a step interrupts one call, so it accounts for one message.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from math import inf

@@ -1,7 +1,5 @@
 """The verdict on requests that still got no service when the wait for a recovery ended."""
 
-from __future__ import annotations
-
 from planc_runtime.engine.record.recovery import Unserved
 from planc_runtime.history.verdict import Result, Verdict
 from planc_vocabulary.result_kinds import ResultKind

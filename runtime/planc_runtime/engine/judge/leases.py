@@ -1,7 +1,5 @@
 """Annotation of recorded lock operations with the server's lease duration, for the lock checker."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -12,6 +10,7 @@ from planc_runtime.history.normalize import normalize_history, normalize_operati
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Result, Verdict
 from planc_vocabulary.excuses import SESSION_EXPIRY
+lazy from planc_runtime.checkers.session_leases import count_takeovers, session_lifetimes
 
 _VERBS = frozenset({"acquire", "renew", "release"})
 _HINT = (
@@ -55,8 +54,6 @@ class Leases:
             return _with_hint(verdict, self.annotate(history))
         if verdict.result is not Result.PASSED or not any(e.has_sessions for e in self.clients):
             return verdict
-        from planc_runtime.checkers.session_leases import count_takeovers
-
         count = count_takeovers(normalize_history(self.annotate(history)))
         return verdict.excused_by(SESSION_EXPIRY.used(count))
 
@@ -68,9 +65,6 @@ class Leases:
     def _session_lifetimes(self, history: History, *, end_with_clients: bool) -> dict[int, float]:
         if not any(each.has_sessions for each in self.clients):
             return {}
-        # Imported late, because few plans have locks.
-        from planc_runtime.checkers.session_leases import session_lifetimes
-
         sent: dict[str, list[Operation]] = defaultdict(list)
         for operation in history:
             if client := self._client_of(operation):

@@ -1,7 +1,5 @@
 """The verdicts on what a search of the logs has found."""
 
-from __future__ import annotations
-
 from difflib import get_close_matches
 from typing import Any
 
@@ -13,6 +11,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.exchange import EXAMPLES
 from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import PERIOD
+lazy from planc_runtime.checkers.log_traceback_parser import exception_name
 
 
 def judge_matches(claim: SearchedLogs) -> Verdict:
@@ -29,8 +28,6 @@ def judge_matches(claim: SearchedLogs) -> Verdict:
         if not matches.searched:
             return Verdict(Result.PASSED, f"no line was written to {logs}", wanted)
         return Verdict(Result.PASSED, f"none of {scanned} matches", wanted)
-    from planc_runtime.checkers.log_traceback_parser import exception_name
-
     first, evidence, data = found.first[0], _shown(found), _data(found)
     if more := found.count - len(evidence):
         evidence.append(f"and {plural(more, 'more line')}, in the logs")

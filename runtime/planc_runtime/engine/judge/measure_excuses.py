@@ -3,8 +3,6 @@
 The measure is computed again, as if the operations that an excuse covers had been errors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A long healthy run would otherwise hide the errors of a short one that follows i
 reason, a measure in a titled part leaves out the runs before that part.
 """
 
-from __future__ import annotations
-
 from planc_runtime.checkers.measures import counted
 from planc_runtime.engine.judge.selection import MeasuredRuns, timeline_of
 from planc_runtime.engine.record.claims import Measured

@@ -2,8 +2,6 @@
 one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
@@ -46,6 +44,8 @@ from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_vocabulary.excuses import ExcuseRule
 from planc_vocabulary.measures import ERROR_MEASURES, MEASURES_BY_LABEL
 from planc_vocabulary.result_kinds import PERIOD, ResultKind
+lazy from planc_runtime.checkers.measures import offenders
+lazy from planc_runtime.engine.judge.measure_excuses import covered_operations, with_excuses
 
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 
@@ -84,8 +84,6 @@ def judged(
     check: Check, measures: Sequence[Measured], record: RunRecord, text: str, name: str = ""
 ) -> Verdict:
     """Return the verdict of a check, with what a busy host or an excuse has to do with it."""
-    from planc_runtime.engine.judge.measure_excuses import covered_operations, with_excuses
-
     if not measures:
         return check(AS_RECORDED)
     try:
@@ -126,8 +124,6 @@ def _with_examples(
     """
     if verdict.result is Result.PASSED or wanted.of_nodes or "shares" in verdict.data:
         return verdict
-    from planc_runtime.checkers.measures import offenders
-
     runs, window = runs_of(wanted, record), wanted.window or Window()
     timeline, sent = runs.timeline(), with_absences(operations_of(wanted, runs).operations)
     chosen, _ = sampled(wanted.name, counted(wanted.name, sent, wanted.of), timeline, window)

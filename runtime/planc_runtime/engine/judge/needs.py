@@ -4,8 +4,6 @@ A rule calls `require`, which returns the evidence if the record has it. Otherwi
 abandoned, and runs again from its start when the need has been met.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, cast

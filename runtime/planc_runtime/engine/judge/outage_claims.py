@@ -1,7 +1,5 @@
 """Recognition of a plan that expects errors after its faults, as opposed to tolerating them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from planc_runtime.history.history import History

@@ -1,7 +1,5 @@
 """Count of the conflicting operations that overlapped in time, without which no race can show."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Sequence
 from typing import NamedTuple
 

@@ -15,8 +15,6 @@ These clocks are generous, because queues multiply a delay. They must not excuse
 errors, or data that never arrived. Such a failure gets back only the time that was really lost.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 from bisect import bisect_right
@@ -36,6 +34,7 @@ from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.interfaces.reply_class import OUT_OF_TIME
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 from planc_vocabulary.result_kinds import ResultKind
+lazy from planc_runtime.engine.overload.prompt_errors import prompt_errors
 
 DISCOUNT = 0.999
 """The fraction of overloaded time that is discounted. It is below 1 so that rates stay finite."""
@@ -223,8 +222,6 @@ class OverloadCheck:
 
     def _is_more_than_slow(self, failure: Verdict, check: Check, measure: str) -> bool:
         """Return whether missing data or prompt errors cause a failure by themselves."""
-        from planc_runtime.engine.overload.prompt_errors import prompt_errors
-
         if measure in MEASURES_BY_LABEL and MEASURES_BY_LABEL[measure].of_data:
             is_still_stale = failure.data.get("bounds", (0.0, 0.0))[1] is None
             corrected = _LostTimeCorrection(self.record)

@@ -1,7 +1,5 @@
 """The excuses of what belongs to no claim: of waits, calls, logins and loads."""
 
-from __future__ import annotations
-
 from planc_runtime.engine.record.entries import (
     SESSION_ADVICE,
     AbsentAnswers,

@@ -1,7 +1,5 @@
 """Review of a failed check of the history whose reads may have returned only a page of a list."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,13 +1,11 @@
 """The verdict on `history is PROPERTY`, with the evidence that each property needs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count
 from math import inf
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
 from planc_runtime.checkers.durability_coverage_check import Fault
@@ -50,9 +48,11 @@ from planc_vocabulary.windowed_properties import (
     SESSION_PROPERTIES,
     WINDOWED_PROPERTIES,
 )
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.judge.leases import Leases
+lazy from planc_runtime.checkers.sessions.across_restarts import in_sessions
+lazy from planc_runtime.checkers.windowed_history import windowed
+lazy from planc_runtime.engine.judge.interrupted_takes import unless_interrupted
+lazy from planc_runtime.engine.judge.leases import Leases, as_doubt_about_sessions
+lazy from planc_runtime.engine.judge.paged_reads import unless_paged
 
 LOST = "no-acknowledged-write-lost"
 _WINDOW_EDGE_NOTE = (
@@ -139,8 +139,6 @@ class PropertyCheck:
             isinstance(each.value, list | tuple) for each in history
         ):
             return verdict
-        from planc_runtime.engine.judge.paged_reads import unless_paged
-
         claim, check = self.claim, partial(self.check, options=options)
         return unless_paged(claim.prop, verdict, history, check, self.faults, is_api=claim.asks_api)
 
@@ -151,8 +149,6 @@ class PropertyCheck:
             history = on_route(self.claim.prop, history)
         if self.claim.prop not in OF_SESSIONS:
             return history
-        from planc_runtime.checkers.sessions.across_restarts import in_sessions
-
         sessions = require(self.record, SessionsOfClients(self.claim.number))
         return in_sessions(history, sessions.links)
 
@@ -192,8 +188,6 @@ class PropertyCheck:
         verdict = self.converged(check) if reads_finals else check(self)
         history, faults = self.history(), self.faults
         if prop in OF_MESSAGES:
-            from planc_runtime.engine.judge.interrupted_takes import unless_interrupted
-
             at_steps = [each.start for each in record.faults if each.is_at_step]
             verdict = unless_interrupted(verdict, history, at_steps)
         if self.gathers and verdict.result is Result.PASSED and self._needs_survivors(history):
@@ -217,8 +211,6 @@ class PropertyCheck:
         prop = self.claim.prop
         if prop not in WINDOWED_PROPERTIES:
             return Verdict(Result.INCONCLUSIVE, f"{prop} needs the whole run", prop)
-        from planc_runtime.checkers.windowed_history import windowed
-
         # Calls before and after the load belong to a window as well.
         timeline = self.record.whole_run()
         try:
@@ -247,8 +239,6 @@ class PropertyCheck:
 
     def _review_leases(self, verdict: Verdict) -> Verdict:
         """Check a failure again without the locks of clients that may have ended their session."""
-        from planc_runtime.engine.judge.leases import as_doubt_about_sessions
-
         leases, history = self._leases(), self._covered()
         if verdict.result is Result.FAILED and leases.may_be_ended_by_clients:
             certain = self.check(leases.annotate(history, end_with_clients=True), self._options)
@@ -258,8 +248,6 @@ class PropertyCheck:
         return leases.explain(verdict, history)
 
     def _leases(self) -> Leases:
-        from planc_runtime.engine.judge.leases import Leases
-
         of_loads = {each.name: each.client for each in self.record.workloads}
         first_fault = min((each.start for each in self.faults), default=inf)
         return Leases(self.claim.leases, of_loads, first_fault)

@@ -4,8 +4,6 @@ A check computes its quantities several times, on views of the run without a bus
 without an excuse. So a quantity reads operations and times only through its `view`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from math import inf

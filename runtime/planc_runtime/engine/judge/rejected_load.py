@@ -3,8 +3,6 @@
 Such a load tests nothing, although the system responds and no expectation may notice.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The reasons why a run is inconclusive although no expectation failed."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
@@ -27,6 +25,7 @@ from planc_runtime.results.story import WITHOUT_SERVICE
 from planc_runtime.results.summary import Reason
 from planc_vocabulary.implied_checks import FAULTS_WORK, LOAD_IS_ON_TIME, LOAD_IS_SERVED, Has
 from planc_vocabulary.result_kinds import ResultKind
+lazy from planc_runtime.engine.judge.overload_correction import OverloadCheck
 
 MAX_LAG = 0.1
 """The tolerated lag of the load generator, in seconds at the 99th percentile."""
@@ -182,8 +181,6 @@ class RunDoubts:
                 )
 
     def _was_overloaded(self, workload: str) -> bool:
-        from planc_runtime.engine.judge.overload_correction import OverloadCheck
-
         return OverloadCheck(self.record).overloaded_share(workload) > OVERLOAD_SHARE
 
     def _faults_without_load(self) -> Iterator[Reason]:

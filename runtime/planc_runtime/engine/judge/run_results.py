@@ -4,8 +4,6 @@ The record has no results. A live run and `planc recheck` both derive them here,
 entries in the same order.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
@@ -51,6 +49,16 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.results.summary import Reason
 from planc_runtime.results.verdict_rule import JUDGED, Ending, verdict_of
 from planc_vocabulary.result_kinds import Excused, ResultKind
+lazy from planc_runtime.engine.judge.exits import (
+    cause_of,
+    excused_exits,
+    judge_restarts,
+    judge_sidecar,
+    unexpected_exit,
+)
+lazy from planc_runtime.engine.judge.lasting_outages import judge_outage
+lazy from planc_runtime.engine.judge.overlooked import excuse_of
+lazy from planc_runtime.engine.judge.unapplied_faults import doubted_failures
 
 
 class RunResults:
@@ -139,8 +147,6 @@ class RunResults:
             case Closed():
                 self._close(entry)
             case _ if isinstance(entry, Overlooked):
-                from planc_runtime.engine.judge.overlooked import excuse_of
-
                 self.excuses[excuse_of(entry)] = None
 
     def examine(self, number: int) -> Need[Any] | None:
@@ -208,8 +214,6 @@ class RunResults:
             self.reasons.append(Reason(kind=ResultKind.NOT_EXECUTED, text=text))
 
     def _judge_exits(self, exits: Sequence[ObservedExit]) -> None:
-        from planc_runtime.engine.judge.exits import cause_of, excused_exits, unexpected_exit
-
         number = max(self._findings, default=0)
         for exited in (each for each in reversed(exits) if not cause_of(each.circumstances)):
             number += 1
@@ -219,8 +223,6 @@ class RunResults:
     def _doubted(self, closed: Closed) -> list[Finding]:
         if not self.has_failure:
             return []
-        from planc_runtime.engine.judge.unapplied_faults import doubted_failures
-
         return list(doubted_failures(self.findings, closed, self.record))
 
     def _doubt_all_failures(self, hindrances: Sequence[str]) -> None:
@@ -262,11 +264,7 @@ class RunResults:
 def _judge_sighting(sighting: Sighting) -> Verdict | None:
     # The rules are imported late, because a healthy system needs none of them.
     if isinstance(sighting, Unserved):
-        from planc_runtime.engine.judge.lasting_outages import judge_outage
-
         return judge_outage(sighting)
-    from planc_runtime.engine.judge.exits import judge_restarts, judge_sidecar
-
     return judge_restarts(sighting) if isinstance(sighting, Restarts) else judge_sidecar(sighting)
 
 

@@ -1,7 +1,5 @@
 """Selection of the time range and the operations against which an expectation is evaluated."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

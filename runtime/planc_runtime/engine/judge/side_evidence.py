@@ -3,8 +3,6 @@
 If all clients stay with the old leader, nobody writes to the new one, and no read can be stale.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The excuses of what a stress run has seen, in a scenario that its declared run decides."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

@@ -4,8 +4,6 @@ After `crash leader(store)` has found no leader, `expect count(running(store)) =
 healthy system. A property of the history must hold with any faults, so its failure stands.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The functions of plans by which an incident aims the writes of the loads at its faults."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
@@ -14,9 +12,10 @@ from planc_runtime.faults.active_fault_registry import DECLARED_FAULT
 from planc_runtime.plan.declarations.entities import Client
 from planc_runtime.plan.declarations.flows import Flow, FlowCall
 from planc_runtime.workloads.spec import LoadSpec
+lazy from planc_runtime.workloads.aimed_scheduler import AimedSender
 
-if TYPE_CHECKING:
-    from planc_runtime.workloads.aimed_scheduler import AimedOperation, AimedSender
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
+    from planc_runtime.workloads.aimed_scheduler import AimedOperation
 
 
 @dataclass(slots=True)
@@ -27,8 +26,6 @@ class Aim:
 
     def sender(self, client: Client, spec: LoadSpec) -> AimedSender:
         """Return the sender of a load that these functions steer."""
-        from planc_runtime.workloads.aimed_scheduler import AimedSender
-
         places = {name: _place_of_write(client, name) for name in spec.mix if spec.mix[name]}
         sender = AimedSender(places, self._operations, asyncio.Event())
         self._starts.append(sender.has_begun)

@@ -4,8 +4,6 @@ Another scenario that would send the same load after the same statements is not 
 is a folder, because the workers of pytest-xdist share it.
 """
 
-from __future__ import annotations
-
 import ast
 import hashlib
 import linecache
@@ -18,10 +16,10 @@ from planc_runtime.engine.loads.operation_proof import proves_operations
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.state.run_notes import RunNotes
-from planc_runtime.engine.state.scenario_source import is_invariant, syntax_of
 from planc_runtime.interfaces.exchange import NeverWorked
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.scenario_facts import Feature, facts_in
+lazy from planc_runtime.engine.state.scenario_source import is_invariant, syntax_of
 
 
 def remember_broken_load(

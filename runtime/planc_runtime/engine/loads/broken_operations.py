@@ -1,7 +1,5 @@
 """The account of an operation that never worked: its request, the answer and the line to fix."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Sequence

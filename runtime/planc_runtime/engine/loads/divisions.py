@@ -5,8 +5,6 @@ two sides, a bridge three, and `partition api | db` leaves all nodes of `api` on
 has lost all others.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence

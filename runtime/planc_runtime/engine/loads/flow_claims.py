@@ -1,7 +1,5 @@
 """The claims of the flows that one `run` has sent: their deadlines and their `expect` steps."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial

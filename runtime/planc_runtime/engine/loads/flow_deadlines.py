@@ -3,8 +3,6 @@
 Such a step promises a deadline, as it does in a scenario. It has a result only after a miss.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Sequence
 from typing import Any, NamedTuple
 

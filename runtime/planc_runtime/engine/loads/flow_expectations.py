@@ -1,11 +1,8 @@
 """The `expect` steps of the flows that a workload has run, and what those flows have shown."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Container, Iterable, Iterator, Sequence
 
-from planc_runtime.engine.clients.flow_remainder import can_be_examined
 from planc_runtime.engine.record.claims import CheckedFlows, FaultOfFlows, StoppedFlow
 from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
 from planc_runtime.faults.active_fault_registry import ActiveFaults
@@ -24,6 +21,7 @@ from planc_runtime.interfaces.reply_class import UNANSWERED
 from planc_runtime.plan.declarations.entities import Workload
 from planc_runtime.plan.declarations.flows import Flow, FlowExpect, FlowWhen
 from planc_runtime.plan.expressions.expr import describe
+lazy from planc_runtime.engine.clients.flow_remainder import can_be_examined
 
 
 def sent_flows(workload: Workload) -> Iterator[tuple[str, Flow]]:

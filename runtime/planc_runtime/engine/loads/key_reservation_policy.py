@@ -4,8 +4,6 @@ detectable.
 Workloads are unchanged in scenarios whose checks need no such keys.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_runtime.engine.nodes.template_rendering import number

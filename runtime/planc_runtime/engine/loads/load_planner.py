@@ -3,8 +3,6 @@
 Nothing changes a specification after `LoadPlanner.plan`, except its division among processes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial

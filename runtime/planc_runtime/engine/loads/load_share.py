@@ -1,7 +1,5 @@
 """One process's share of a workload's clients, which it creates and drives."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager
@@ -25,8 +23,9 @@ from planc_runtime.workloads.load_client import LoadContext, LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.unique_counter import UniqueCounter
 from planc_vocabulary.additions import Added
+lazy from planc_runtime.workloads.stress.side_probes import SideProbes
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.workloads.stress.side_probes import Assignments
 
 _PROBE_TIMEOUT = 1.0
@@ -103,8 +102,6 @@ class LoadShare:
         )
 
     async def _probe_sides(self, run: LoadContext) -> None:
-        from planc_runtime.workloads.stress.side_probes import SideProbes
-
         assert self.assignments is not None
         probes = SideProbes(
             run, self._connect_to, self.hosts, self.context.rng("sides", self.stream)

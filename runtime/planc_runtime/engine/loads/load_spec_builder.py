@@ -1,7 +1,5 @@
 """Evaluation of a workload declaration into the concrete settings of the load generator."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_runtime.engine.nodes.template_rendering import number

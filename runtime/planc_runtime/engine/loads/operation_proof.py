@@ -8,8 +8,6 @@ A fault that is over before the first load, such as a restart that applies a set
 set-up and does not count as the first fault.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from math import inf
@@ -34,6 +32,7 @@ from planc_vocabulary.faults import DAMAGING, HEALING_FAULTS
 from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.scenario_facts import Feature
+lazy from planc_runtime.engine.loads.broken_operations import as_error, in_one_line
 
 _FEWEST_FAILURES = 3
 """An operation that has failed less often is not judged, because a healthy start has errors too."""
@@ -148,9 +147,6 @@ class OperationProof:
 
     def _described(self, broken: Sequence[Unproven]) -> Iterator[str]:
         if broken:
-            # Imported late, because a healthy run does not need it.
-            from planc_runtime.engine.loads.broken_operations import in_one_line
-
             yield in_one_line(broken, self._config, self._clients, self._set_up())
 
     @property
@@ -225,8 +221,6 @@ class OperationProof:
         if broken and await self._has_unready_node():
             self._ends_early = False  # That explains the errors, and the recovery check judges it.
         elif broken:
-            from planc_runtime.engine.loads.broken_operations import as_error
-
             error = await as_error(broken, self._config, self._clients, self._set_up())
             self._notes.never_worked = broken[0].workload.name, error.summary
             raise error

@@ -1,7 +1,5 @@
 """The rules of a run's loads, and the coming faults for which those rules prepare."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

@@ -4,8 +4,6 @@ Each process reports that it is ready, waits for the start signal, and returns i
 end. In between it receives only roles, recoveries, faults, sides and the time to stop.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Watcher that announces when a node is ready for its clients again after a restart or a fault."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import AsyncIterator, Sequence

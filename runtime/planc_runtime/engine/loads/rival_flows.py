@@ -3,8 +3,6 @@
 A flow that stores a value of its own under a key may expect to read that value back.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Sequence
 from math import inf

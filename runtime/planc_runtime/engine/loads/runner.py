@@ -1,14 +1,11 @@
 """Workload runner, which assigns hosts to a workload's clients and drives their load."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from typing import Any
 
-from planc_host import optional_parts
 from planc_host.system_calls.processes import FORKS_ANY_WORK
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.clients.spec import Endpoint
@@ -42,6 +39,11 @@ from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_vocabulary import limits
 from planc_vocabulary.scenario_runs import Run
+lazy from planc_runtime.engine.clients.forgotten_keys import mark_forgotten_keys
+lazy from planc_runtime.engine.loads.divisions import DivisionWatcher
+lazy from planc_runtime.engine.loads.flow_claims import FlowClaims
+lazy from planc_runtime.engine.loads.process_pool import drive_in_processes
+lazy from planc_runtime.engine.loads.subscriptions import SubscriptionRunner
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,8 +69,6 @@ class LoadRunner:
         """See `SubscriptionRunner.subscribed`."""
         if not any(each.subscribers for each in workloads):
             return nullcontext()
-        from planc_runtime.engine.loads.subscriptions import SubscriptionRunner
-
         return SubscriptionRunner(
             self.topology,
             self.context,
@@ -84,9 +84,6 @@ class LoadRunner:
     def check_flows(self, workloads: Sequence[Workload], since: float) -> None:
         """Record the claims of the steps of the flows that have run since a time."""
         if any(any(sent_flows(each)) for each in workloads):
-            from planc_runtime.engine.clients.forgotten_keys import mark_forgotten_keys
-            from planc_runtime.engine.loads.flow_claims import FlowClaims
-
             history = self.oplog.history.operations
             mark_forgotten_keys(history, self.oplog, self.phases, self.topology)
             FlowClaims(
@@ -140,8 +137,6 @@ class LoadRunner:
     @contextmanager
     def _watching_sides(self, workload: Workload, share: LoadShare) -> Iterator[LoadShare]:
         """Record how faults divide a load's nodes, and yield its share with any side probes."""
-        from planc_runtime.engine.loads.divisions import DivisionWatcher
-
         watcher = DivisionWatcher(self.topology, self.faults, workload, share.endpoints)
         passed_on = set[tuple[str, float]]()
         members = [e._replace(client=replace(e.client, passed_on=passed_on)) for e in share.members]
@@ -171,10 +166,9 @@ class LoadRunner:
             and not self.controls.applies_defect
             and not self.oplog.is_watched
         ):
-            merged: LoadStats = await optional_parts.drive_in_processes(
+            return await drive_in_processes(
                 share, parts, seconds, until, self.context, self.oplog, self.overload
             )
-            return merged
         async with share.connected() as connections:
             await share.wait_for_start()
             with share.reporting():

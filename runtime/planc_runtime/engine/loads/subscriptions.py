@@ -1,7 +1,5 @@
 """Lifecycle of the subscribers of a `run` block: they connect before it and finish after it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager

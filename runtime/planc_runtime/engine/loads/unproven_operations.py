@@ -5,8 +5,6 @@ can explain. A key that has been written explains no 404, and no refusal of a `c
 value.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto

@@ -4,8 +4,6 @@ An invariant spans a crash. If the node does not return, though, the observation
 say nothing about the rest of the time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

@@ -7,8 +7,6 @@ therefore evaluated once as observed, and once for each number of additional nod
 many whatever a fourth node is.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode

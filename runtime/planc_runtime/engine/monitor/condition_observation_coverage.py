@@ -1,7 +1,5 @@
 """Analysis of whether the nodes and roles that a condition depends on were actually observed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 

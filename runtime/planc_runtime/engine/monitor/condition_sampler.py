@@ -1,13 +1,10 @@
 """Evaluation of a condition at one instant, allowing for nodes whose state is unknown."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
-from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
@@ -50,6 +47,8 @@ from planc_runtime.plan.values.evaluation_errors import (
 from planc_runtime.plan.values.nodeset import Each, NodeSet
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_formatting import show
+lazy from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
+lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 
 
 @dataclass(frozen=True, slots=True)
@@ -291,8 +290,6 @@ def _seen(condition: Any, scope: Scope, *, is_pass: bool = False, has_value: boo
 
 
 def _observed_values(condition: Any, scope: Scope, *, is_pass: bool) -> list[str]:
-    from planc_runtime.plan.expressions.value_diff import evidence_lines
-
     if not isinstance(condition, Expr):
         return [f"the condition is {show(condition)}"]
     try:

@@ -1,7 +1,5 @@
 """The function `failed_over` of plans, by which an incident ends once it has had its effect."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import takewhile
 from math import inf

@@ -1,7 +1,5 @@
 """Reader of the samples of `levels off`, with the facts that make two samples comparable."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math

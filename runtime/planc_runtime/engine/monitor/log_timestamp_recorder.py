@@ -6,8 +6,6 @@ as a role. The sizes are not in the event log, because a log may contain paths a
 hosts.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 from collections.abc import Callable

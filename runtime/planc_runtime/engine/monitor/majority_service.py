@@ -1,7 +1,5 @@
 """The function `majority_serves` of plans: changes succeed while a minority of nodes is away."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, field

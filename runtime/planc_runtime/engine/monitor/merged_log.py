@@ -5,8 +5,6 @@ Lines are ordered by time, and lines with equal times in the order of writing. O
 is also a causal order.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path

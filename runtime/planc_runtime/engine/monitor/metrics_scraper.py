@@ -5,8 +5,6 @@ whole pages would cost more than the load. All pages of a node are saved as `met
 in the scenario's folder.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import zlib
@@ -17,15 +15,6 @@ from itertools import takewhile
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.http.body import fields_of
-from planc_runtime.engine.monitor.prometheus_parser import (
-    InvalidMetrics,
-    Labels,
-    LabelValues,
-    has_metric,
-    is_between,
-    label_names,
-    series,
-)
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
@@ -47,6 +36,15 @@ from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.additions import Added
 from planc_vocabulary.faults import CRASHES, FREEZING, HEALED_BY_START, VERSION_CHANGES
+lazy from planc_runtime.engine.monitor.prometheus_parser import (
+    InvalidMetrics,
+    Labels,
+    LabelValues,
+    has_metric,
+    is_between,
+    label_names,
+    series,
+)
 
 REQUIRED_BY = "of_metric"
 DEFAULT_INTERVAL = 1.0

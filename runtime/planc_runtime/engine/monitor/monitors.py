@@ -2,8 +2,6 @@
 data.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
@@ -23,6 +21,8 @@ from planc_runtime.interfaces.backend import (
 )
 from planc_runtime.interfaces.external_nodes import HasOtherLogs
 from planc_runtime.results.summary import ScenarioSummary
+lazy from planc_runtime.engine.monitor.network_message_log_writer import write_messages
+lazy from planc_runtime.results.times_of_interest import focus_of
 
 
 @dataclass(eq=False, repr=False)
@@ -59,10 +59,6 @@ class Monitors:
         self.scraper.store()
         names = {node.machine: node.display_name for node in nodes}
         if isinstance(self.world, RecordsMessages) and len(names) > 1:
-            # Imported late, because a single node has no messages.
-            from planc_runtime.engine.monitor.network_message_log_writer import write_messages
-            from planc_runtime.results.times_of_interest import focus_of
-
             messages = self.world.messages(focus_of(summary, self.world.now()))
             write_messages(self.config.folder, messages, names)
         if self._line_times is not None:

@@ -1,7 +1,5 @@
 """Writer of `messages.jsonl`, the log of the network messages between nodes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 from pathlib import Path

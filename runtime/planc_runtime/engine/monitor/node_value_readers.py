@@ -1,14 +1,11 @@
 """On-demand readers of a node's readiness, resource usage and metrics, for plan expressions."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
-from planc_runtime.engine.monitor.prometheus_parser import InvalidMetrics, sample_sum
 from planc_runtime.engine.monitor.resource_gauges import resource_usage
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
@@ -25,8 +22,10 @@ from planc_runtime.interfaces.backend import CountsConnections, CrashesChildren
 from planc_runtime.plan.expressions.expr import Qualified, Refuted
 from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, NotNodes, NotObserved
 from planc_runtime.plan.values.nodeset import Each, NodeSet, NodeView
+lazy from planc_runtime.engine.monitor import failovers, majority_service
+lazy from planc_runtime.engine.monitor.prometheus_parser import InvalidMetrics, sample_sum
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.monitor.failovers import Failovers
     from planc_runtime.engine.monitor.majority_service import MajorityService
 
@@ -77,16 +76,12 @@ class ValueReaders:
         return bool(nodes)
 
     async def _failed_over(self, target: NodeSet) -> bool:
-        from planc_runtime.engine.monitor.failovers import Failovers
-
         nodes = [self.topology.node_on(node.placement.name) for node in target]
         if self._failovers is None:
-            self._failovers = Failovers(self.faults, self.oplog, self.extender.recorder)
+            self._failovers = failovers.Failovers(self.faults, self.oplog, self.extender.recorder)
         return self._failovers.has_failed_over(nodes)
 
     async def _majority_serves(self, target: NodeSet, bound: float) -> Qualified | Refuted:
-        from planc_runtime.engine.monitor.majority_service import MajorityService
-
         clusters = list(target.clusters)
         if len(clusters) != 1:
             raise NotNodes("`majority_serves` needs nodes of one cluster", help="name one cluster")
@@ -94,7 +89,7 @@ class ValueReaders:
         if (target.nodes, bound) not in self._majorities:
             nodes = [self.topology.node_on(node.placement.name) for node in target]
             needed = self.topology.dependencies_of(cluster)
-            self._majorities[target.nodes, bound] = MajorityService(
+            self._majorities[target.nodes, bound] = majority_service.MajorityService(
                 nodes, needed, bound, self.faults, self.oplog, self.extender
             )
         return self._majorities[target.nodes, bound].read()

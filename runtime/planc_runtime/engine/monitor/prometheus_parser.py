@@ -4,11 +4,11 @@ The official parser is slow and a page may have thousands of samples, so it rece
 of the requested metric.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping
+
+lazy from prometheus_client.parser import text_string_to_metric_families
 
 _NAME = re.compile(r'\s*(?:([a-zA-Z_:][a-zA-Z0-9_:]*)|\{\s*"([^"\\]+)"\s*[,}])')
 _NUMERIC_LABELS = frozenset({"le", "quantile"})
@@ -107,9 +107,6 @@ def _name(line: str) -> str:
 
 
 def _parsed(lines: list[str]) -> list[tuple[dict[str, str], float]]:
-    # The import is deferred because it takes longer than a small scenario.
-    from prometheus_client.parser import text_string_to_metric_families
-
     text = "".join(f"{line}\n" for line in lines)
     try:
         families = list(text_string_to_metric_families(text))

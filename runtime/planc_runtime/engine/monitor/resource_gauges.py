@@ -1,7 +1,5 @@
 """Periodic sampler of each node's memory usage and open file count."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Mapping, Sequence

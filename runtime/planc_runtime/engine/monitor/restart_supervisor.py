@@ -1,7 +1,5 @@
 """Supervisor that applies restart policies and reports the completion of jobs."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable, Sequence

@@ -3,8 +3,6 @@
 A count of leaders does not show whether the system or the plan's `role` line is wrong.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Any

@@ -4,8 +4,6 @@ It stores the latest status on the node, updates the `Observations`, and wakes t
 waiting for a condition. A line that reads a status has the next poll brought forward.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math

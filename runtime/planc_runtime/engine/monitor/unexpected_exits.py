@@ -1,7 +1,5 @@
 """Detection of nodes that exit unexpectedly, and of the circumstances of each exit."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 from collections.abc import Callable
@@ -21,6 +19,8 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus, installed
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.results.summary import ExitSummary
 from planc_vocabulary.implied_checks import exit_permission
+lazy from planc_runtime.checkers.log_traceback_parser import exception_name
+lazy from planc_runtime.engine.judge.exits import GRACE_PERIOD, cause_of
 
 _SYMPTOM_LINES = 15
 """The lines in which an exception names the symptom. Saved findings depend on this number."""
@@ -104,9 +104,6 @@ class UnexpectedExits:
         key = (node, node.starts)
         if node.state is not NodeState.CRASHED or node.killed or key in self._seen:
             return
-        from planc_runtime.checkers.log_traceback_parser import exception_name
-        from planc_runtime.engine.judge.exits import cause_of
-
         self._seen.add(key)
         node.forget()
         exit_text = f"exited unexpectedly, with {describe_exit(node.node.exit_status)}"
@@ -183,8 +180,6 @@ class UnexpectedExits:
 
     def _child_crash(self, node: ClusterNode) -> ActiveFault | None:
         """Return the recent `crash child` of this incarnation that explains its exit."""
-        from planc_runtime.engine.judge.exits import GRACE_PERIOD
-
         now, period = self._world.now(), SHUTDOWN_PERIOD
         for fault in self._newest_faults():
             record = fault.record

@@ -1,11 +1,9 @@
 """Issuer of the TLS keys and certificates for a scenario's nodes, clients and probes."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_host.output_folders import CERTIFICATES
 from planc_runtime.backends.catalog import traits_of
@@ -17,9 +15,8 @@ from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.plan.declarations.entities import Client
 from planc_runtime.plan.expressions.expr import ErrorExpr
 from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, FILES
-
-if TYPE_CHECKING:
-    from planc_runtime.clients.tls.certificate_authority import CertificateAuthority
+lazy from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
+lazy from planc_runtime.clients.tls.public_authorities import trusted_certificates
 
 SECRET = 0o600
 PROBE_NAME = "planc"
@@ -38,8 +35,6 @@ class Certificates:
     @property
     def _authority(self) -> CertificateAuthority:
         if self._cached_authority is None:
-            from planc_runtime.clients.tls.certificate_authority import CertificateAuthority
-
             self._cached_authority = CertificateAuthority(
                 fixed_length=traits_of(self._topology.world.name).simulated
             )
@@ -120,14 +115,10 @@ class Certificates:
         if shows:
             what = "give a client a certificate that a server which planc did not start trusts"
             raise NotSupported(self._topology.world.name, what)
-        from planc_runtime.clients.tls.public_authorities import trusted_certificates
-
         has_own = any(not node.external for node in self._topology.nodes())
         return trusted_certificates() + (self._authority.certificate if has_own else "")
 
     def _pem_files(self, name: str, places: Iterable[str]) -> dict[str, str]:
-        from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
-
         authority, places = self._authority, tuple(places)
         key = authority.new_key()
         cert, private_key = authority.certify(key, name, places), key_pem(key)

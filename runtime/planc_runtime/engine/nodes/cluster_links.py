@@ -1,7 +1,5 @@
 """The pairs of clusters of which one uses the other, as the plan declares or the backend saw."""
 
-from __future__ import annotations
-
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.interfaces.backend import ObservesCalls

@@ -1,7 +1,5 @@
 """Builder of concrete HTTP requests, and their descriptions, from a plan's request templates."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_runtime.clients.http.request import HttpRequest

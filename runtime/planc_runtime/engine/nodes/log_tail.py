@@ -1,13 +1,18 @@
 """Reader of the first and the last lines of a node's log, for failure messages."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import NamedTuple
 
 from planc_runtime.plan.values.excerpts import redacted
 from planc_vocabulary.phrases import shorten
+lazy from planc_runtime.checkers import logged_errors
+lazy from planc_runtime.checkers.log_backtraces import (
+    first_fatal_line,
+    last_message,
+    shorten_backtraces,
+)
+lazy from planc_runtime.checkers.log_exception_parser import fatal_exception
 
 TAIL = 11
 """The number of lines that are shown. With their heading, they fit the terminal's evidence."""
@@ -48,13 +53,6 @@ class LogEnd(NamedTuple):
 
 def read_end(log: Path, root: Path, start: int = 0) -> LogEnd:
     """Read the end of a log after an offset. Locations are relative to the project's `root`."""
-    from planc_runtime.checkers.log_backtraces import (
-        first_fatal_line,
-        last_message,
-        shorten_backtraces,
-    )
-    from planc_runtime.checkers.log_exception_parser import fatal_exception
-
     lines = last_lines(log, _SEARCHED_LINES, start)
     message, fatal = _quoted(last_message(lines)), _quoted(first_fatal_line(lines))
     tail = tuple(map(redacted, shorten_backtraces(lines)[-TAIL:]))
@@ -65,8 +63,6 @@ def read_end(log: Path, root: Path, start: int = 0) -> LogEnd:
 
 def first_error(log: Path, start: int = 0) -> str:
     """Return the first error that a log reports after an offset, or "" if there is none."""
-    from planc_runtime.checkers import logged_errors
-
     return logged_errors.first_error(last_lines(log, _SEARCHED_LINES, start))
 
 
@@ -76,8 +72,6 @@ def _quoted(line: str) -> str:
 
 def beginning(log: Path, start: int = 0) -> list[str]:
     """Return the first lines after an offset, as far as `excerpt` does not show them."""
-    from planc_runtime.checkers.log_backtraces import shorten_backtraces
-
     hidden = len(shorten_backtraces(last_lines(log, _SEARCHED_LINES, start))) - TAIL
     if hidden <= 0:
         return []
@@ -93,6 +87,4 @@ def beginning(log: Path, start: int = 0) -> list[str]:
 
 def excerpt(log: Path) -> list[str]:
     """Return the last lines of a log, with backtraces shortened."""
-    from planc_runtime.checkers.log_backtraces import shorten_backtraces
-
     return [*map(redacted, shorten_backtraces(last_lines(log, _SEARCHED_LINES))[-TAIL:])]

@@ -1,7 +1,5 @@
 """The engine's object for one cluster node, which starts and stops it and holds its last status."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import math
@@ -9,17 +7,12 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple, cast
+from typing import Any, NamedTuple, cast
 
 from planc_runtime.clients.http.parser import HttpResponse as HttpResponse
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node_version import NodeVersion, version_name
-from planc_runtime.engine.nodes.picklable_snapshots import (
-    NodeSnapshot,
-    ServiceSnapshot,
-    field_of_node,
-)
 from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
 from planc_runtime.engine.nodes.restart_state import Restarts
 from planc_runtime.errors import CannotRun
@@ -54,10 +47,13 @@ from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, Statu
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.port_selection import port_number, url_scheme
-
-if TYPE_CHECKING:
-    from planc_runtime.interfaces.setups import Reuse
-    from planc_runtime.plan.values.log_text import LogText
+lazy from planc_runtime.engine.nodes.picklable_snapshots import (
+    NodeSnapshot,
+    ServiceSnapshot,
+    field_of_node,
+)
+lazy from planc_runtime.interfaces.setups import Reuse
+lazy from planc_runtime.plan.values.log_text import LogText
 
 _KILLED = -9
 """The exit status after SIGKILL."""
@@ -224,8 +220,6 @@ class ClusterNode:
 
     @cached_property
     def log_text(self) -> LogText:
-        from planc_runtime.plan.values.log_text import LogText
-
         return LogText()
 
     @property

@@ -1,7 +1,5 @@
 """One version of a node: its service, its parameters and the launch that results from them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Picklable copies of the state of nodes and mock servers, for user code in Python processes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any

@@ -3,8 +3,6 @@
 It keeps one connection per node, and it encodes requests and parses responses as loads do.
 """
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 from typing import Any, cast

@@ -5,8 +5,6 @@ package. The PATH is searched only for a package or when no source is named, bec
 may be much older than the plan assumes.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -21,6 +19,8 @@ from planc_runtime.interfaces.backend import HasImages, World
 from planc_runtime.interfaces.images import PreparesContainers
 from planc_runtime.plan.declarations.entities import BinaryNeed, ModuleNeed, Service
 from planc_vocabulary.phrases import join_words, noun_for
+lazy from planc_host.project_environment import search_path
+lazy from planc_runtime.backend_support.launch.binary_lookup import hint, in_wheel
 
 REQUIRE_SYSTEMS = "PLANC_REQUIRE_SYSTEMS"
 """If this environment variable is 1, a missing dependency is an error instead of a skip."""
@@ -154,8 +154,6 @@ def hidden_programs(service: Service, root: Path) -> Iterator[str]:
 
 def program_folders(service: Service, root: Path) -> tuple[Path, ...]:
     """Return the folders of a service's programs that the PATH would not find."""
-    from planc_host.project_environment import search_path
-
     names = (need.name for need in _flatten(service.needs) if isinstance(need, BinaryNeed))
     found = {name: program_of(service, name, root) for name in names}
     path = search_path(root)
@@ -182,8 +180,6 @@ def _is_installed(need: BinaryNeed | ModuleNeed, folder: Path, root: Path) -> bo
 
 
 def _find(need: BinaryNeed, folder: Path, root: Path) -> Path | None:
-    from planc_runtime.backend_support.launch.binary_lookup import in_wheel
-
     if need.wheel is not None and (wheel_binary := in_wheel(need.name, need.wheel, root)):
         return wheel_binary
     if need.path is not None and (
@@ -197,8 +193,6 @@ def _find(need: BinaryNeed, folder: Path, root: Path) -> Path | None:
 
 
 def _hint(need: BinaryNeed | ModuleNeed, folder: Path, root: Path, into: Path | None) -> str:
-    from planc_runtime.backend_support.launch.binary_lookup import hint
-
     if isinstance(need, ModuleNeed):
         command = program_lookup.install_wheels(need.wheel or need.name, into=into)
         advice = program_lookup.import_advice(need.name, root)

@@ -1,7 +1,5 @@
 """Counters and back-off of one node's automatic restarts."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The command and the output of a node that did not start."""
 
-from __future__ import annotations
-
 import shlex
 
 from planc_runtime.engine.nodes.log_tail import beginning, excerpt, first_error

@@ -1,7 +1,5 @@
 """Rendering of a plan's templates: commands, environment variables, files and paths."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Mapping
 from dataclasses import replace
@@ -9,7 +7,6 @@ from itertools import product
 from typing import Any
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.expressions.command_arguments import EachArgument
 from planc_runtime.plan.expressions.compound_expr import Text, deep_value, distinct_names
 from planc_runtime.plan.expressions.expr import describe, value_of
 from planc_runtime.plan.expressions.written_cells import inserted_text
@@ -17,6 +14,7 @@ from planc_runtime.plan.functions.builtin_functions import Peers
 from planc_runtime.plan.statements.expectations import settled
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.scope import Scope
+lazy from planc_runtime.plan.expressions.command_arguments import EachArgument
 
 _FIRST_PLACEHOLDER = 0xF0000
 """Private-use characters replace values while a command is split into arguments."""

@@ -1,7 +1,5 @@
 """Registry of a running scenario's clusters, nodes, mock servers and client hosts."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Callable, Sequence
@@ -16,7 +14,7 @@ from planc_runtime.interfaces.node import NodeState
 from planc_runtime.interfaces.targets import SharesData
 from planc_vocabulary.cluster_tag import ClusterTag
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.faults.hang_up_switches import Switches
     from planc_runtime.faults.moving_names import MovingName
 

@@ -1,7 +1,5 @@
 """Measurement of the time that nodes wait for a CPU, which may explain a missed time limit."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from bisect import bisect_left, bisect_right

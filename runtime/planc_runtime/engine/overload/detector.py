@@ -7,8 +7,6 @@ the system under test. Python processes that run the user's Python clients monit
 same way.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """A deadline that grows by the time which a busy host takes away."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_runtime.engine.overload.detector import OverloadMonitor

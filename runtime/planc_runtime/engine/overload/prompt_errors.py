@@ -1,7 +1,5 @@
 """Selection of the operations whose failure no lack of CPU time explains."""
 
-from __future__ import annotations
-
 from planc_runtime.engine.overload.patience import PROMPT
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation

@@ -1,7 +1,5 @@
 """Readiness and status probe that calls a gRPC method of a node."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

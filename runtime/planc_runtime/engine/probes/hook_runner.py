@@ -1,7 +1,5 @@
 """Runner of the command or HTTP request of a hook, which returns evidence and never raises."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from dataclasses import dataclass

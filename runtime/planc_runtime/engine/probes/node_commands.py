@@ -1,7 +1,5 @@
 """Runner of a plan's commands on a node's host, with the node's directory and environment."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import glob
@@ -10,7 +8,7 @@ import os
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_host.output_folders import COMMAND_OUTPUT
@@ -23,13 +21,18 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import CanExec, ControlsWriteBack, HostCommand, World
 from planc_runtime.interfaces.exact_json import parse_json
-from planc_runtime.interfaces.node_commands import MAX_OUTPUT, NodeCommand, RunsInNodes, Unmeasured
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.declarations.requests import Command
 from planc_vocabulary.rolled_back import FLUSH
-
-if TYPE_CHECKING:
-    from planc_runtime.interfaces.setups import SetupStep
+lazy from planc_runtime.backend_support.launch import command_coverage, command_line
+lazy from planc_runtime.clients.programs.command_transport import run
+lazy from planc_runtime.interfaces.node_commands import (
+    MAX_OUTPUT,
+    NodeCommand,
+    RunsInNodes,
+    Unmeasured,
+)
+lazy from planc_runtime.interfaces.setups import SetupStep
 
 _TIMED_OUT = 124
 _numbers = itertools.count(1)
@@ -69,8 +72,6 @@ class NodeCommands:
     async def _run_probe(self, node: ClusterNode, command: Command) -> dict[str, Any]:
         argv = render_argv(command.text, self.context.scope().with_names(**node.names()))
         if command.on is not None:
-            from planc_runtime.backend_support.launch import command_coverage
-
             command_coverage.skip(Unmeasured.PROBE, argv, Path.cwd(), os.environ)
             return await run_locally(argv, is_measured=False)
         return await self.run_on_node(node, argv, unmeasured=Unmeasured.PROBE)
@@ -127,8 +128,6 @@ class NodeCommands:
         """Return the variables that measure a command, or record that it is not measured."""
         if node.launch is None or not self.config.options.coverage:
             return {}
-        from planc_runtime.backend_support.launch import command_coverage, command_line
-
         env = command_line.environment(replace(node.launch, coverage=False), self.config.folder)
         folder = node.launch.cwd or node.placement.data
         if unmeasured is None:
@@ -160,8 +159,6 @@ async def run_locally(
     argv: tuple[str, ...], folder: Path | None = None, *, is_measured: bool = True
 ) -> dict[str, Any]:
     """Run a program on the host of the current context. See `run_on_node`."""
-    from planc_runtime.clients.programs.command_transport import run
-
     try:
         return await run(argv, folder=folder, is_measured=is_measured)
     except NotSent as refusal:

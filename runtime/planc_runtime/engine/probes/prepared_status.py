@@ -4,8 +4,6 @@ A node is polled up to twenty times a second. The shortcuts here handle only the
 return `UNUSUAL` for anything else. The general code then gives the value or a precise error.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_runtime.clients.http.body import fields_of
@@ -16,9 +14,9 @@ from planc_runtime.plan.declarations.entities import Service
 from planc_runtime.plan.declarations.requests import Http
 from planc_runtime.plan.expressions.compiled_expr import compile_unguarded
 from planc_runtime.plan.expressions.expr import Var, value_of
-from planc_runtime.plan.expressions.free_names import free_names
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.scope import Scope
+lazy from planc_runtime.plan.expressions.free_names import free_names
 
 UNUSUAL: Any = sentinel("UNUSUAL")
 _JSON = frozenset({"json"})

@@ -1,7 +1,5 @@
 """Readiness probes, with a diagnosis for a node that never becomes ready."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re
@@ -51,6 +49,7 @@ from planc_runtime.plan.values.patterns import python_pattern
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.additions import Added
 from planc_vocabulary.grpc_statuses import HEALTH_CHECK
+lazy from planc_runtime.engine.probes import grpc_probe
 
 PAUSE = 0.02
 """Seconds between two probes of one node."""
@@ -493,8 +492,6 @@ def _require(condition: object, scope: Scope, response: str, status: int = 0) ->
 async def _probe_grpc(
     node: ClusterNode, ready: Ready, request: ProtocolRequest, scope: Scope
 ) -> None:
-    from planc_runtime.engine.probes import grpc_probe
-
     try:
         names = await grpc_probe.call_node(node, request, scope, 1.0)
     except ProbeFailed as failure:

@@ -1,7 +1,5 @@
 """Status probes, and the derivation of a node's role from its status."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -24,12 +22,13 @@ from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.declarations.entities import Service
 from planc_runtime.plan.declarations.requests import Command, Http, ProtocolRequest, Python
 from planc_runtime.plan.expressions.expr import Var, describe, subexpressions, value_of
-from planc_runtime.plan.expressions.free_names import free_names
 from planc_runtime.plan.expressions.undecodable_body import Undecodable
 from planc_runtime.plan.statements.actions import Step
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.additions import Added
+lazy from planc_runtime.engine.probes import grpc_probe
+lazy from planc_runtime.plan.expressions.free_names import free_names
 
 STATUS_TIMEOUT = 1.0
 """The timeout of a status probe in seconds. The node is then unknown until it responds again."""
@@ -79,8 +78,6 @@ class StatusProbe:
         scope = self._scope(node)
         match declared.request:
             case ProtocolRequest() as request:
-                from planc_runtime.engine.probes import grpc_probe
-
                 names = await grpc_probe.call_node(
                     node, request, scope, STATUS_TIMEOUT, any_code=_reads_code(declared.returns)
                 )

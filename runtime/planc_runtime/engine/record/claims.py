@@ -4,8 +4,6 @@ A claim refers to no variable, node or client, so it means the same when it is r
 Those that may need evidence have a `number`, to which the evidence refers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum, auto

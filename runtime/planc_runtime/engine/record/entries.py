@@ -3,8 +3,6 @@
 `number` is that of the statement of a claim, unless the entry says otherwise.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_runtime.engine.overload.cpu_waits import Period

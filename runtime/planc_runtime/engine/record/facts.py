@@ -4,8 +4,6 @@ A fact that changes is appended again, and the latest one with each `key` is the
 Times are on the controller's clock.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import dataclass
 from math import inf

@@ -3,8 +3,6 @@
 Each line is a location in the plan, and each node a display name.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any, Literal
 

@@ -1,7 +1,5 @@
 """The record of one run: its operations, its entries, and the present state that they amount to."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Sequence
 from dataclasses import replace

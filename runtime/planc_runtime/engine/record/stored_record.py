@@ -1,7 +1,5 @@
 """The file of a record, which has one entry in each line. Its operations are in the history."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from dataclasses import fields, is_dataclass

@@ -1,11 +1,8 @@
 """The entry point of the judgement of recovery, at a scenario's end or while it goes on."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass, replace
 from math import inf
-from typing import TYPE_CHECKING
 
 from planc_runtime.engine.record.recovery import Restarted, Untestable
 from planc_runtime.engine.recovery.commands import CommandRecovery
@@ -22,9 +19,8 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.open_claims import OpenClaims
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.implied_checks import REST_SERVES, WORKS_AGAIN, Has
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.recovery.minorities import Minorities
+lazy from planc_runtime.engine.recovery.comparison_run import ComparisonRun
+lazy from planc_runtime.engine.recovery.minorities import Minorities
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,8 +67,6 @@ class Recovery:
         circumstances.leave_unchecked(Untestable("no load", line=last.record.line), subject)
 
     async def _confirm_refusals(self) -> None:
-        from planc_runtime.engine.recovery.comparison_run import ComparisonRun
-
         errors = self.lasting_errors
         comparison = ComparisonRun(errors.oplog.history, self.phases.workloads, errors.probes)
         self.recorder.notes.confirmed = await comparison.confirmed(self.config.comparison_of)
@@ -83,8 +77,6 @@ class Recovery:
             return None
         if not REST_SERVES.applies(self._observed()):
             return None
-        from planc_runtime.engine.recovery.minorities import Minorities
-
         return Minorities(self.lasting_errors)
 
     async def check_at_end(self) -> list[Restarted]:

@@ -1,11 +1,8 @@
 """The circumstances that may exempt a recovery, as the record has them. The judge weighs them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from math import inf
-from typing import TYPE_CHECKING
 
 from planc_runtime.engine.clients.answers import depends_on_state
 from planc_runtime.engine.judge.exemptions import exemption
@@ -36,9 +33,7 @@ from planc_runtime.plan.declarations.flows import Flow
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.implied_checks import WORKS_AGAIN
 from planc_vocabulary.recovery_exemptions import SYNC_IN_DOUBT, Checked
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.recovery.probes import Outage
+lazy from planc_runtime.engine.recovery.probes import Outage
 
 
 def later_restart(fault: ActiveFault, *, is_overdue: bool = False) -> LaterRestart:

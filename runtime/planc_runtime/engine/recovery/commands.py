@@ -1,15 +1,13 @@
 """The recovery of test commands, which `suites` checks once such a command has run."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
-from planc_host import optional_parts
 from planc_runtime.engine.recovery.circumstances import Circumstances
 from planc_runtime.engine.recovery.healing import WaitReady
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.retries import Retries
 from planc_runtime.interfaces.suites import ChecksSuites, RunsSuite
+lazy from planc_runtime.suites.recovery import SuiteRecovery
 
 
 @dataclass(slots=True)
@@ -26,7 +24,7 @@ class CommandRecovery:
 
     async def after_block(self, suite: RunsSuite) -> None:
         if self._suites is None:
-            self._suites = optional_parts.suite_recovery(
+            self._suites = SuiteRecovery(
                 self.recorder, self.circumstances, self.retries, self.wait_ready
             )
         await self._suites.after_block(suite)

@@ -4,8 +4,6 @@ It has a new cluster and the declared load. None of its results counts, except w
 refusals of the failed run it has too.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from contextlib import suppress

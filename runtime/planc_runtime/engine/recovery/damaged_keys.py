@@ -1,7 +1,5 @@
 """Search for keys that a fault may have made unreadable, in a store that still serves others."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ The measure is inconclusive, because it ends with the load. If the outage goes o
 no later recovery can satisfy the plan, so the usual patience would be wasted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import takewhile

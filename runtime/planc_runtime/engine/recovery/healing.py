@@ -1,7 +1,5 @@
 """The faults that can have reached a cluster, and the time at which they were healed."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress

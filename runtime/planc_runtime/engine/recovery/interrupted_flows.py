@@ -5,8 +5,6 @@ are run when the scenario has ended. A result may also be gone by then because i
 handed out once, which the same check of flows that did complete shows.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Sequence
@@ -14,7 +12,6 @@ from dataclasses import dataclass, field
 from functools import partial
 from itertools import islice
 
-from planc_runtime.engine.clients.flow_remainder import Miss, Remainder, has_work, requests_of
 from planc_runtime.engine.clients.probe_recording import request_of
 from planc_runtime.engine.loads.flow_expectations import flow_checks, flows_of, with_same_flows
 from planc_runtime.engine.record.claims import PerishedFlows, ResumedFlow
@@ -22,7 +19,6 @@ from planc_runtime.engine.record.recovery import (
     Untestable,
 )
 from planc_runtime.engine.recovery.circumstances import Circumstances
-from planc_runtime.engine.recovery.messages import subject_of
 from planc_runtime.engine.recovery.sender import Sender
 from planc_runtime.engine.state.fault_periods import Period, fault_periods, overlaps_any
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -38,6 +34,8 @@ from planc_runtime.plan.declarations.flows import FlowExpect
 from planc_runtime.plan.expressions.expr import describe
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.recovery_exemptions import Checked
+lazy from planc_runtime.engine.clients.flow_remainder import Miss, Remainder, has_work, requests_of
+lazy from planc_runtime.engine.recovery.messages import subject_of
 
 _MAX_FLOWS, _COMPARED = 500, 3
 _DECIDED = frozenset({ReplyClass.VIOLATED, ReplyClass.REJECTED})

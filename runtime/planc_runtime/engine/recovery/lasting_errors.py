@@ -3,8 +3,6 @@
 Errors violate no property of a history, so every check may pass on a store that a crash has ruined.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -23,7 +21,6 @@ from planc_runtime.engine.record.recovery import (
     Unserved,
     Untestable,
 )
-from planc_runtime.engine.recovery import messages
 from planc_runtime.engine.recovery.circumstances import (
     Circumstances,
     later_restart,
@@ -49,6 +46,8 @@ from planc_runtime.history.operation_kinds import is_probe
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.scenario_runs import Run
+lazy from planc_runtime.engine.recovery import messages
+lazy from planc_runtime.engine.recovery.declared_bound import outages_beyond
 
 _Finding = tuple[Suspect, Unserved]
 _MOST_SHARED = 0.75
@@ -122,8 +121,6 @@ class LastingErrors:
         changed = self.circumstances.phases.last_change
         bounds = (each for each in self.recorder.notes.recovery_bounds if each.judged_at >= changed)
         for bound in sorted(bounds, key=lambda each: each.seconds):
-            from planc_runtime.engine.recovery.declared_bound import outages_beyond
-
             outages = await outages_beyond(bound, ending, suspects, self.probes)
             if found := self._lasting(ending, outages):
                 if is_stress_run := self.recorder.summary.run is Run.STRESS:

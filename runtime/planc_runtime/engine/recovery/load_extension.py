@@ -4,8 +4,6 @@ A workload runs on in short bursts until each of its operations works. Unlike pr
 are part of the load, so the checks that follow them know what they have written.
 """
 
-from __future__ import annotations
-
 import contextlib
 import math
 from collections.abc import Collection, Sequence
@@ -19,7 +17,6 @@ from planc_runtime.engine.record.recovery import (
     SILENT_NODES,
     Unserved,
 )
-from planc_runtime.engine.recovery import messages
 from planc_runtime.engine.recovery.circumstances import Circumstances
 from planc_runtime.engine.recovery.healing import Healing, WaitReady, wait_for_nodes
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors
@@ -42,6 +39,7 @@ from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.additions import Added
 from planc_vocabulary.recovery_exemptions import Checked
 from planc_vocabulary.result_kinds import NODE, OPERATION
+lazy from planc_runtime.engine.recovery import messages
 
 _SHORTEST, _BURST, _PAUSE = 3.0, 0.5, 0.2
 

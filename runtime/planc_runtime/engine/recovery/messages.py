@@ -1,7 +1,5 @@
 """The wording of a service's failure to recover."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from planc_runtime.checkers.operation_formatting import value_text

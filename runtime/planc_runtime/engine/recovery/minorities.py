@@ -6,8 +6,6 @@ its leader among the other nodes must serve without the minority. Any other must
 back.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import AsyncIterator, Hashable, Iterator, Sequence
 from contextlib import asynccontextmanager

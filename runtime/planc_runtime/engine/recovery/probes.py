@@ -1,7 +1,5 @@
 """Probing of suspects until each has shown a recovery, or the time is up."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace

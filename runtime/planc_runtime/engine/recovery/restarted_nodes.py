@@ -1,7 +1,5 @@
 """Check that each restarted or upgraded node in the path of a load was asked afterwards."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
@@ -28,6 +26,7 @@ from planc_runtime.interfaces.reply_class import UNANSWERED
 from planc_runtime.plan.declarations.entities import Workload
 from planc_runtime.results.summary import Reached
 from planc_vocabulary.faults import DAMAGING, HEALED_BY_START, VERSION_CHANGES
+lazy from planc_runtime.engine.evidence.refusing_followers import was_refused_before_faults
 
 _FIRST_ANSWER = Schedule(PATIENCE, longest_pause=0.25)
 
@@ -211,8 +210,6 @@ class RestartedNodes:
         faults = [fault.record for fault in self.faults.all]
         if any(e.kind in DAMAGING and each.node.display_name in e.targets for e in faults):
             return False  # It may refuse to start.
-        from planc_runtime.engine.evidence.refusing_followers import was_refused_before_faults
-
         sent = [o for o in self.oplog.history if o.workload == each.workload.name]
         return not (any(map(each.node.received, sent)) or was_refused_before_faults(sent, faults))
 

@@ -3,8 +3,6 @@
 They are in the history as probes, so they can refute a property, but change no measure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import cycle

@@ -3,8 +3,6 @@
 A deadlock or damaged data outlasts the load, whereas an overload ends with it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -13,7 +11,6 @@ from planc_runtime.engine.record.recovery import (
     Unserved,
     Untestable,
 )
-from planc_runtime.engine.recovery import messages
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors
 from planc_runtime.engine.recovery.probes import Outage
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, requests_by_operation
@@ -21,6 +18,7 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.implied_checks import NOT_STUCK, Has
 from planc_vocabulary.scenario_runs import Run
+lazy from planc_runtime.engine.recovery import messages
 
 
 @dataclass(frozen=True, slots=True)

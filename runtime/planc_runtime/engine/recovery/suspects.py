@@ -3,8 +3,6 @@
 The history only raises the suspicion. Further requests tell a slow recovery from none.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

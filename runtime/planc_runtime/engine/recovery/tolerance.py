@@ -1,7 +1,5 @@
 """The number of errors that a recovered service may have, given those that it had before."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import takewhile

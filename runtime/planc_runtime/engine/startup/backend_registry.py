@@ -1,8 +1,7 @@
 """Backend registry: the built-in backends and those that packages provide by entry point."""
 
-from __future__ import annotations
-
 from importlib.metadata import EntryPoint, entry_points
+from pkgutil import resolve_name
 
 from planc_host.platform_support import remedy, unsupported_reason
 from planc_runtime.backends.catalog import BUILT_IN, GROUP
@@ -15,7 +14,7 @@ def find_backend(name: str) -> Backend:
     if reason := unsupported_reason(name):
         raise BackendMissing(reason, help=remedy(name))
     if name in BUILT_IN:
-        backend: Backend = BUILT_IN[name]()
+        backend: Backend = resolve_name(BUILT_IN[name])()
         return backend
     points = {point.name: point for point in entry_points(group=GROUP)}
     if name not in points:

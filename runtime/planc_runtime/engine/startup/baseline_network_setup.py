@@ -2,8 +2,6 @@
 latency.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc_runtime.engine.nodes.node import ClusterNode

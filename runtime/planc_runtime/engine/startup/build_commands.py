@@ -1,7 +1,5 @@
 """The build commands of services, whose results all processes of a run share."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import time

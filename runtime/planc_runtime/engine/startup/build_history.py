@@ -4,8 +4,6 @@ Two builds may write one path, such as a release and a debug build. No plan says
 writes, so planc compares the files before and after it, and builds again when in doubt.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Collection, Sequence

@@ -1,7 +1,5 @@
 """The process of a build command, which does not outlive the run that started it."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import tempfile

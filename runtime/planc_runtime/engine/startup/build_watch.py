@@ -1,7 +1,5 @@
 """Observation of the files that a build command writes."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import stat

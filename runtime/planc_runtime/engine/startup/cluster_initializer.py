@@ -1,7 +1,5 @@
 """Initializer that starts a cluster's nodes and then runs its `after ready` setup steps."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass

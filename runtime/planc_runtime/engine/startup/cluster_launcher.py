@@ -3,8 +3,6 @@
 Clusters start concurrently, except that a cluster waits for its dependencies.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 
@@ -25,6 +23,7 @@ from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.interfaces.external_nodes import PreparesReadyNodes
 from planc_runtime.plan.declarations.entities import Cluster
+lazy from planc_runtime.engine.startup.baseline_network_setup import apply_normal_links
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,8 +63,6 @@ class ClusterLauncher:
         await self.user_code.import_all(node.service for node in nodes)
         await self.launch_builder.prepare_images((node, node.launch) for node in nodes)
         for cluster in (e for e in clusters if e.links is not None or e.retransmit is not None):
-            from planc_runtime.engine.startup.baseline_network_setup import apply_normal_links
-
             await apply_normal_links(
                 cluster, placed[cluster.name], world, self.context, self.recorder
             )

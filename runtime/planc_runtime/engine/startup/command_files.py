@@ -1,7 +1,5 @@
 """The files that a node's command names, directly or through a start script."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Rendering of a service's container: its templates become texts and its paths become absolute."""
 
-from __future__ import annotations
-
 import dataclasses
 import os
 import re

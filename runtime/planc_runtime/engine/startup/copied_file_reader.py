@@ -1,7 +1,5 @@
 """Reader of the project files that are copied into each node's data directory before it starts."""
 
-from __future__ import annotations
-
 import errno
 import stat
 from collections.abc import Iterator

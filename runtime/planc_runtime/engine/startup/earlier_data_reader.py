@@ -1,7 +1,5 @@
 """Reader of the keyless data that a system holds before a scenario begins. See `earlier_data`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -17,6 +15,7 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.declarations.entities import Client, Cluster, Workload
 from planc_runtime.plan.modules.library_loader import declared
 from planc_vocabulary.additions import Added
+lazy from planc_runtime.engine.clients.earlier_data import EarlierData, keyless_verbs
 
 _TIMEOUT = 30.0
 _RETRY = 0.2
@@ -39,8 +38,6 @@ class EarlierDataReader:
             each.key_name for each in loads if each.name in self.config.declaration.facts.workloads
         }
         loads = [each for each in loads if each.key_name in used]
-        from planc_runtime.engine.clients.earlier_data import EarlierData, keyless_verbs
-
         verbs = {verb for each in loads for verb in keyless_verbs(each.client).values()}
         if verbs <= {"read"}:
             return  # Nothing changes this data, so the plan is interested in what it holds.
@@ -55,8 +52,6 @@ class EarlierDataReader:
                 self.oplog.is_watched = True
 
     async def _initial(self, client: Client, cluster: str) -> Any:
-        from planc_runtime.engine.clients.earlier_data import keyless_verbs
-
         reads = (name for name, verb in keyless_verbs(client).items() if verb == "read")
         name = next((each for each in reads if not client.operations[each].parameters), None)
         if name is None:

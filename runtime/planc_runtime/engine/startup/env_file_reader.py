@@ -1,7 +1,5 @@
 """Reader of the files that a service names with `env from`, whose secrets it has redacted."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Advice for a `python` service that imports a package which only the project's environment has."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from pathlib import Path

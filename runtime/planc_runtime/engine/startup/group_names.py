@@ -1,7 +1,5 @@
 """Publisher of the DNS names of groups: clusters, their aliases, node labels and services."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
@@ -12,6 +10,7 @@ from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.faults.capability_checks import require
 from planc_runtime.interfaces.backend import MovesNames, ReportsMissing, ServesNames
 from planc_runtime.plan.declarations.entities import Cluster
+lazy from planc_runtime.faults.moving_names import MovingName
 
 DNS_PORT = 53
 
@@ -75,8 +74,6 @@ class GroupNames:
                     name.publish()
 
     def _add_moving_name(self, cluster: Cluster, name: str, target: str) -> None:
-        from planc_runtime.faults.moving_names import MovingName
-
         world, nodes = self.topology.world, self.topology.nodes_of(cluster.name)
         require("move_name", world)
         assert isinstance(world, MovesNames)

@@ -1,7 +1,5 @@
 """Preparation of the images and mounts of nodes, on a backend that runs containers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from contextlib import suppress
@@ -11,6 +9,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.images import ImageProgress, PreparesContainers, ProjectRun
 from planc_runtime.interfaces.node import Launch
+lazy from planc_runtime.engine.startup.own_files import OwnFiles
 
 _STATE = ".planc"
 
@@ -20,8 +19,6 @@ async def prepare_images(
 ) -> None:
     """Build and pull what some launches need, by the name of their node's host."""
     if isinstance(world, PreparesContainers):
-        from planc_runtime.engine.startup.own_files import OwnFiles
-
         state = config.root / _STATE / "images"
         is_own = OwnFiles(config.root.resolve()).includes
         run = ProjectRun(

@@ -1,7 +1,5 @@
 """Builder of each node's launch settings: its command, environment, files and parameters."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Mapping, Sequence
@@ -44,6 +42,13 @@ from planc_runtime.plan.declarations.lifecycle_settings import Args
 from planc_runtime.plan.expressions.expr import value_of
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.session.lanes import leave_lane
+lazy from planc_runtime.clients.credentials import credential_variables
+lazy from planc_runtime.engine.startup.build_commands import provide_builds, require_own_build
+lazy from planc_runtime.engine.startup.container_rendering import render_container
+lazy from planc_runtime.engine.startup.copied_file_reader import copies_of
+lazy from planc_runtime.engine.startup.env_file_reader import variables_from_files
+lazy from planc_runtime.engine.startup.run_as_user import as_user
+lazy from planc_runtime.engine.startup.sandbox_settings import sandbox_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,9 +125,6 @@ class LaunchBuilder:
         scope = self.context.scope().with_names(**template_variables(node, info))
         folder = self.config.root / service.folder
         if node.external:
-            # The table of products is slow to import, and other nodes do not need it.
-            from planc_runtime.clients.credentials import credential_variables
-
             # Clients take their credentials from the environment that the plan states.
             env = self._environment(service, render_templates(service.env, scope))
             # A bundled library leaves the credentials empty that no parameter sets.
@@ -136,14 +138,10 @@ class LaunchBuilder:
         copied_texts: dict[str, str] = {}
         copied_modes: dict[str, int] = {}
         if service.copies:
-            from planc_runtime.engine.startup.copied_file_reader import copies_of
-
             copied_texts, copied_modes = copies_of(service, self.config.root)
         sandbox = self._sandbox(node, service)
         container = None
         if service.container and isinstance(self.world, PreparesContainers):
-            from planc_runtime.engine.startup.container_rendering import render_container
-
             container = render_container(service.container, scope, folder)
         launch = Launch(
             info=info,
@@ -182,16 +180,12 @@ class LaunchBuilder:
         )
         launch = _with_args(launch, service, plant, scope)
         if self.config.builds.services:
-            from planc_runtime.engine.startup.build_commands import require_own_build
-
             require_own_build(launch, service, self.config)
         return launch
 
     def _sandbox(self, node: ClusterNode, service: Service) -> Sandbox | None:
         if not service.sandbox:
             return None
-        from planc_runtime.engine.startup.sandbox_settings import sandbox_of
-
         return sandbox_of(
             node, service, self.world, self.clusters, self.config.root, self.config.builds.withheld
         )
@@ -199,8 +193,6 @@ class LaunchBuilder:
     def _environment(self, service: Service, declared: dict[str, str]) -> dict[str, str]:
         from_files = {}
         if service.env_files:
-            from planc_runtime.engine.startup.env_file_reader import variables_from_files
-
             from_files = variables_from_files(service, declared, self.config)
         return {**service.compose_env, **from_files, **declared}
 
@@ -262,8 +254,6 @@ def build_programs(services: Iterable[Service], config: ScenarioConfig) -> None:
     if traits.simulated:
         # A simulation replaces the built program with the service's Python form.
         built = [each for each in built if each.python and each.command is None]
-    from planc_runtime.engine.startup.build_commands import provide_builds
-
     if built:
         leave_lane()
     provide_builds(built, config)
@@ -340,6 +330,4 @@ def with_user(
     uses_this_host = traits_of(world.name).local_programs and not runs_from_image(service, world)
     if argv is None or service.user is None or not uses_this_host:
         return argv
-    from planc_runtime.engine.startup.run_as_user import as_user
-
     return as_user(render_template(service.user, scope), argv, node.placement.data, node.files)

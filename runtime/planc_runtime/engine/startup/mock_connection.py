@@ -1,7 +1,5 @@
 """The HTTP/1.1 connection of a mock, whose messages h11 reads and writes."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import string

@@ -3,8 +3,6 @@
 Only the plan chooses the destination. Neither a request nor a redirect can name another host.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable

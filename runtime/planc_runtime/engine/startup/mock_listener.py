@@ -1,7 +1,5 @@
 """The socket and the connections of a mock, which faults end or suspend like a node's process."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextvars import Context

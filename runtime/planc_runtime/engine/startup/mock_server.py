@@ -4,8 +4,6 @@ A mock is not a node. It runs in the controller's process, on a host of its own,
 `MOCK.requests` is always exact. Its requests and its place in a sequence therefore survive a crash.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

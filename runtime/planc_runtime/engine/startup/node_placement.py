@@ -1,7 +1,5 @@
 """Creation of a cluster's nodes, with a name, network address and directory reserved for each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -11,7 +9,6 @@ from planc_runtime.engine.nodes.node import ClusterNode, NodeListener
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import OBSERVER, TESTER, Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.target_rendering import render_target, unplanted_reason
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import NotSupported
@@ -25,6 +22,10 @@ from planc_runtime.plan.expressions.expr import ErrorExpr
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
+lazy from planc_runtime.backend_support.sandbox_request import Gaps
+lazy from planc_runtime.engine.startup.target_rendering import render_target, unplanted_reason
+lazy from planc_runtime.interfaces.sandboxes import HasSandbox
+lazy from planc_runtime.interfaces.setups import SharesSetups
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,8 +61,6 @@ class NodePlacer:
 
     def _reserve_addresses(self, clusters: Sequence[Cluster]) -> None:
         """Scenarios share a `setup` only at equal addresses, but name clusters in any order."""
-        from planc_runtime.interfaces.setups import SharesSetups
-
         if isinstance(world := self.topology.world, SharesSetups):
             scope = self.context.scope()
             names = {name for cluster in clusters for name, _ in _node_names(cluster, scope)}
@@ -138,9 +137,6 @@ class NodePlacer:
         return [created[machine] for machine in machines]
 
     def _prepare_sandbox(self, machine: str) -> None:
-        from planc_runtime.backend_support.sandbox_request import Gaps
-        from planc_runtime.interfaces.sandboxes import HasSandbox
-
         if not isinstance(world := self.topology.world, HasSandbox):
             return
         gaps = Gaps(sandbox="this host allows only a copy of the project")

@@ -1,7 +1,5 @@
 """Initial start of nodes, which runs their setup command, launches them and waits for readiness."""
 
-from __future__ import annotations
-
 import asyncio
 import shlex
 from collections.abc import Iterator, Sequence
@@ -25,14 +23,14 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StartTimedOut, StepFailed
 from planc_runtime.interfaces.backend import HasImages
-from planc_runtime.interfaces.node_commands import Unmeasured
 from planc_runtime.plan.declarations.lifecycle_settings import Dependency
 from planc_runtime.plan.values.excerpts import excerpt, long_excerpt
 from planc_runtime.plan.values.scope import Scope
+lazy from planc_runtime.interfaces.node_commands import Unmeasured
+lazy from planc_runtime.interfaces.setups import Reuse, SetupStep
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.startup.setup_sharing import SetupSharing
-    from planc_runtime.interfaces.setups import SetupStep
 
 SETUP_TIMEOUT = 1200.0
 """The time limit of each setup command in seconds. No other limit has started yet."""
@@ -129,8 +127,6 @@ class NodeStarter:
                 self.topology.world.name, f"run the setup command of service {node.service.name!r}"
             )
         scope = self.context.scope().with_names(**template_variables(node, node.launch.info))
-        from planc_runtime.interfaces.setups import Reuse, SetupStep
-
         commands: dict[SetupStep, object] = {}
         lines = zip_longest(commands_in(node.service.setup), node.service.setup_reuse, fillvalue="")
         for number, (command, word) in enumerate(lines, start=1):

@@ -1,7 +1,5 @@
 """Recognition of the files that a project has only because it uses planc."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Validation and merging of the deliberate bugs that a mutation test enables in a service."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Remarks on nodes that run the project's files: old programs and copied set-ups."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path

@@ -1,9 +1,8 @@
 """Privilege dropping for a node's programs, because many databases refuse to run as root."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
+lazy import pwd
 
 from planc_host.system_calls.processes import user_id
 from planc_runtime.backend_support.launch import user_prefix
@@ -21,8 +20,6 @@ def as_user(user: str, argv: tuple[str, ...], data: Path, files: NodeFiles) -> t
     """
     if not user or user_id() != 0:
         return argv
-    import pwd  # Windows lacks it, and has no root.
-
     try:
         account = pwd.getpwnam(user)
     except KeyError:

@@ -1,7 +1,5 @@
 """What the setting `sandbox` means for a node."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The build of a service with `sandbox`, which cannot harm the developer's data."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence

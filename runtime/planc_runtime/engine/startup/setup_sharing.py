@@ -1,14 +1,11 @@
 """The engine's part in sharing a sandboxed node's `setup once` between the scenarios of a run."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc_host import optional_parts
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -23,6 +20,7 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.setups import ReplayRole, SetupStep, SharedSetup, SharesSetups
 from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary.scenario_facts import Feature
+lazy from planc_runtime.databases.server_memory import loss_in_restart
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,7 +97,7 @@ class SetupSharing:
     async def _loss_in_restart(self, host: str) -> str:
         arguments = (self.topology.node_on(host),)
         try:
-            check = optional_parts.loss_in_restart.target
+            check = f"{loss_in_restart.__module__}:{loss_in_restart.__name__}"
             return str(await self.user_code.call(check, arguments, host=OBSERVER))
         except StepFailed:
             return "does not say what it keeps in its memory"

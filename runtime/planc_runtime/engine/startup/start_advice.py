@@ -1,7 +1,5 @@
 """Advice for a node that could not start because its files are only in the project."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

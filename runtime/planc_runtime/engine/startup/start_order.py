@@ -1,7 +1,5 @@
 """Analysis of the dependencies between clusters, which determine their start order."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence, Set
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Waiting for a started node until it is ready or its job completes, across automatic restarts."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Iterator, Sequence
 from contextlib import contextmanager

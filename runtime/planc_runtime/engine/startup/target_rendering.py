@@ -1,7 +1,5 @@
 """Evaluation of a cluster's pods, release and addresses for a world that deploys or adopts it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any

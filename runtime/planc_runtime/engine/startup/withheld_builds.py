@@ -1,14 +1,11 @@
 """The changes that the sandboxed builds of a scenario have withheld from the real files."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, closing, contextmanager, nullcontext
 from pathlib import Path
 from typing import NamedTuple
 
-from planc_host import optional_parts
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_host.output_folders import repository_of
 from planc_host.platform_support import LINUX, host_system
@@ -20,6 +17,7 @@ from planc_runtime.plan.modules.library_loader import declared
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_vocabulary.scenario_facts import Feature
 lazy from planc_host.file_view.withheld import WithheldChanges, compiled_forms
+lazy from planc_runtime.linux.syscalls.opened_files import OpenedFiles
 
 _DELETE_OUTPUTS = "delete the outputs of your own build once, so that planc may write them"
 
@@ -76,7 +74,7 @@ def forbidding_old_files(name: str | None, config: ScenarioConfig) -> Iterator[N
         return
     with ExitStack() as stack:
         try:
-            files = stack.enter_context(closing(optional_parts.opened_files()))
+            files = stack.enter_context(closing(OpenedFiles()))
             for path in old_files:
                 files.watch(path)
         except OSError as error:

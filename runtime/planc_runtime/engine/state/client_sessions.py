@@ -1,7 +1,5 @@
 """The rule by which a client's session continues under a new process number."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Read-only access to the running clusters' nodes and roles, for evaluating plan expressions."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from typing import Any, cast
 

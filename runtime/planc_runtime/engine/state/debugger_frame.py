@@ -1,7 +1,5 @@
 """The frame in which `--pdb` stops, where the names of a plan have plain Python values."""
 
-from __future__ import annotations
-
 import sys
 from contextlib import suppress
 from types import FrameType

@@ -1,7 +1,5 @@
 """The record of a time in which faults divided the nodes of a load, as a partition does."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from math import inf
 

@@ -1,7 +1,5 @@
 """Factory of the scopes (variables, cluster state, time) that plan expressions are evaluated in."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ On `sim` the file depends only on the plan, the code and the seed: keys are sort
 about the host is written.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -4,8 +4,6 @@ Faults, loads and nodes change all the time, but the judge looks only when a cla
 the record gets what has changed just before each such look.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from math import inf
@@ -31,7 +29,6 @@ from planc_runtime.engine.record.facts import (
 )
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
-from planc_runtime.engine.state.division_records import Division
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -41,6 +38,7 @@ from planc_runtime.plan.declarations.entities import Client, Workload
 from planc_runtime.plan.statements.actions import Fault
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary.scenario_facts import Feature
+lazy from planc_runtime.engine.state.division_records import Division
 
 
 @dataclass(slots=True)

@@ -1,7 +1,5 @@
 """Record of the steps that ended without service, by which a plan can expect an outage."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import dataclass, field
 

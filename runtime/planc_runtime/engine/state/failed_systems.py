@@ -4,8 +4,6 @@ It is a folder, because the workers of pytest-xdist share it. Each server or set
 with the line that failed.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable
 from pathlib import Path

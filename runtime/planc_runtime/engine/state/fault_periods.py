@@ -1,7 +1,5 @@
 """The periods in which a fault can explain that the system did not respond as usual."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from math import inf
 from typing import NamedTuple

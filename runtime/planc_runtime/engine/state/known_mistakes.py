@@ -8,8 +8,6 @@ the system and no mistake in the plan, and all scenarios run.
 The memory is a folder, because the workers of pytest-xdist share it.
 """
 
-from __future__ import annotations
-
 import ast
 import hashlib
 from collections.abc import Iterator, Mapping
@@ -20,13 +18,13 @@ from typing import Any, NamedTuple
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.state.run_notes import RunNotes
-from planc_runtime.engine.state.scenario_source import is_invariant, syntax_of
 from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.interfaces.exchange import NeverWorked
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, is_judged
 from planc_vocabulary.faults import kinds_of
 from planc_vocabulary.scenario_facts import Feature
+lazy from planc_runtime.engine.state.scenario_source import is_invariant, syntax_of
 
 _NEED_NO_PREPARATION = kinds_of("node") | kinds_of("link")
 """For other faults, a backend starts the nodes differently, which may itself break them."""

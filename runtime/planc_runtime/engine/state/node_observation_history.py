@@ -4,8 +4,6 @@ Time in which a node is stopped, paused or starting counts as neither known nor 
 such a node has no role. Any other time without a status is unknown.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import math

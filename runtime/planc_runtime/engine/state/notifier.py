@@ -1,7 +1,5 @@
 """Synchronization primitive that wakes all waiting asyncio tasks at once."""
 
-from __future__ import annotations
-
 import asyncio
 
 

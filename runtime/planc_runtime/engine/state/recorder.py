@@ -1,7 +1,5 @@
 """Recorder of a scenario's events and claims, which announces their results as they arise."""
 
-from __future__ import annotations
-
 import re
 import sys
 import traceback
@@ -38,6 +36,8 @@ from planc_runtime.results.summary import (
 from planc_runtime.session.request import ANY_CHECK
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
+lazy from planc_runtime.engine.state.debugger_frame import with_plain_values
+lazy from planc_runtime.session.debugger import inspect_frame
 
 _MARK = re.compile(r'''\s+xfail\s*"(?:[^"\\]|\\.)*"''')
 """The mark in a quoted line. Trends and reports know a check by its text, with or without it."""
@@ -422,8 +422,4 @@ class Recorder:
 
 
 def _open_debugger(frame: FrameType, message: str) -> None:
-    # Imported late, because few runs have a debugger.
-    from planc_runtime.engine.state.debugger_frame import with_plain_values
-    from planc_runtime.session.debugger import inspect_frame
-
     inspect_frame(with_plain_values(frame), f"planc: {message}; c goes on, q ends the run")

@@ -1,7 +1,5 @@
 """The loop that gives a service time to recover, and the schedules on which it runs."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """What one run of a scenario learns besides its summary, for its verdict and for the other run."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field

@@ -2,8 +2,6 @@
 derived.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -15,7 +13,7 @@ from planc_runtime.history.windows import Intervals, Timeline
 from planc_runtime.plan.declarations.entities import Workload
 from planc_runtime.workloads import LoadStats
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.state.division_records import Division
 
 

@@ -1,7 +1,5 @@
 """The statements of a scenario's function, by which planc sees that two scenarios begin alike."""
 
-from __future__ import annotations
-
 import ast
 import linecache
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Record of the server errors that a plan has asked for, whose exceptions explain no failure."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 from dataclasses import dataclass, field

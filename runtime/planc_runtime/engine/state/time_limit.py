@@ -1,7 +1,5 @@
 """Enforcement of a scenario's overall timeout, which can be suspended while results are checked."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import asynccontextmanager, contextmanager

@@ -5,8 +5,6 @@ took away. If it then still gives a wrong answer, or still lacks data, the wait 
 fails earlier if that answer has come to a `Standstill`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable

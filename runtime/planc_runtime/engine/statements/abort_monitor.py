@@ -1,7 +1,5 @@
 """Monitor of the `abort when` conditions, which stops a scenario and heals all of its faults."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
@@ -21,8 +19,10 @@ from planc_runtime.plan.expressions.expr import Binary, describe, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.expectations import Measure, has_measure
 from planc_runtime.plan.values.evaluation_errors import Missing
+lazy from planc_runtime.checkers.measures.interval_comparison import Bounds, decide
+lazy from planc_runtime.engine.watches.recent_measures import WINDOW
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.watches.measure_values import MeasureValues
 
 
@@ -136,9 +136,6 @@ class AbortMonitor:
                 condition, self.context, conditions.observations, watch.since, quiet
             )
         try:
-            from planc_runtime.checkers.measures.interval_comparison import Bounds, decide
-            from planc_runtime.engine.watches.recent_measures import WINDOW
-
             found = self.measures().recent.measure_recent(
                 condition.left, WINDOW, self.context.scope()
             )

@@ -5,8 +5,6 @@ A client that times out leaves its request in the server's queue. Without this w
 of `find largest` would measure the backlog of the previous one.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Sequence

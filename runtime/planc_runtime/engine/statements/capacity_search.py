@@ -8,8 +8,6 @@ A safety violation is not a threshold: it stays among the scenario's expectation
 search.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ What concerns the run as a whole is left to the judge. A condition on the runnin
 at here, because that moment does not return.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
@@ -58,8 +56,10 @@ from planc_runtime.plan.statements.expectations import (
 from planc_runtime.plan.statements.variables import Variable
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_vocabulary.implied_checks import OF_LOCKS
+lazy from planc_runtime.engine.statements.limit_builder import LimitBuilder
+lazy from planc_runtime.engine.watches.windowed_conditions import condition_in_window
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.watches.cross_service_checks import CrossServiceChecks
     from planc_runtime.engine.watches.measure_values import MeasureValues
 
@@ -94,8 +94,6 @@ class ClaimBuilder:
             case AcknowledgedWrites(lost=lost):
                 return Durability(self._number(), expectation.describe(), not lost, self._asks_api)
             case Near() | NotSlower() | Binary() if has_measure(expectation):
-                from planc_runtime.engine.statements.limit_builder import LimitBuilder
-
                 limits = LimitBuilder(self.context, self.measures())
                 if claim := await limits.claim_of(expectation, window):
                     return claim
@@ -150,8 +148,6 @@ class ClaimBuilder:
         check_now = partial(self.conditions.look, expectation)
         if window is None:
             return await check_now()
-        from planc_runtime.engine.watches.windowed_conditions import condition_in_window
-
         return await condition_in_window(
             expectation, window, self.context, self.oplog, self.phases, check_now
         )

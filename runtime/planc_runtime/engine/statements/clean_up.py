@@ -1,7 +1,5 @@
 """Execution of `after scenario`, the clean-up that follows every ending of a scenario's body."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress

@@ -4,8 +4,6 @@ The body of a scenario and the actions of its blocks both use this class, so tha
 same in either place.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import AsyncIterator, Awaitable, Iterator

@@ -4,8 +4,6 @@ A statement without `at` starts with its block. The compiler refuses one below a
 run shows when a fault begins that follows a wait or a trigger. An ejected module has no compiler.
 """
 
-from __future__ import annotations
-
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import NamedTuple

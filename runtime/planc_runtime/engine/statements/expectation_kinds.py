@@ -5,8 +5,6 @@ dropped, the bug was detected by luck, and a changed timeout may hide it. The mu
 this classification to distinguish the two cases.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any

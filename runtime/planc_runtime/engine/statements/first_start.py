@@ -9,8 +9,6 @@ Clusters start before the first statement, so no statement could otherwise reach
     }
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The wait for one successful request before the first fault of a running system."""
 
-from __future__ import annotations
-
 from planc_host.polling import poll_async
 from planc_runtime.engine.judge.rejected_load import any_success, describe_errors, requests_of_loads
 from planc_runtime.engine.state.run_phases import RunPhases

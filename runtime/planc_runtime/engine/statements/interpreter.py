@@ -3,8 +3,6 @@
 See `plan.scenario.Scenario`.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
@@ -43,12 +41,13 @@ from planc_runtime.plan.declarations.requests import NOTHING
 from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
 from planc_runtime.plan.statements.actions import Action, Pick, Step, Weighted
-from planc_runtime.plan.statements.overlaps import BlockEntry, ExploreTogether
 from planc_runtime.plan.statements.variables import Variable
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary import limits
 from planc_vocabulary.scenario_facts import Feature
+lazy from planc_runtime.engine.statements.titled_parts import running_part
+lazy from planc_runtime.plan.statements.overlaps import BlockEntry, ExploreTogether
 
 NODES_START = "the nodes start after the fault"
 
@@ -159,8 +158,6 @@ class Interpreter:
         return self._blocks.block((), seconds, None)
 
     def part(self, title: str) -> AbstractAsyncContextManager[None]:
-        from planc_runtime.engine.statements.titled_parts import running_part
-
         return running_part(self._recorder, self._blocks.phases, title, caller_location())
 
     def after_scenario(self, action: Action, *, needs: Sequence[Variable] = ()) -> None:

@@ -4,8 +4,6 @@ If such a check is still false, the scenario ends. Going on after a shorter wait
 system less time than the plan allows, and a later check could then blame it falsely.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager

@@ -5,8 +5,6 @@ has not been false since a recent fault is therefore watched. If it turns false,
 once more, and must become true again.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections import Counter

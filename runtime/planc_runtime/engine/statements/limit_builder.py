@@ -1,7 +1,5 @@
 """The translation of a comparison with measures into a claim."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

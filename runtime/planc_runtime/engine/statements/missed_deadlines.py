@@ -4,8 +4,6 @@ The scenario continues at the bound, and its history and verdict are complete be
 is spent. A condition that makes requests is therefore repeated only after that.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable

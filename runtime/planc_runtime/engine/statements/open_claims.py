@@ -8,8 +8,6 @@ of adjacent expectations is therefore irrelevant.
 A final read can also make a node log a line, so `no log line matches` stays open too.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, nullcontext
 from dataclasses import dataclass, field

@@ -9,8 +9,6 @@ seen. A shrunk value can then fail for an unrelated reason. A passing value is t
 after the first failure and after the last, which shows whether shrunk values can be trusted.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
 from types import TracebackType

@@ -4,8 +4,6 @@ The statements of a block are collected while the scenario body passes through i
 when the body leaves it. The block heals its faults however it ends.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Sequence
@@ -43,7 +41,7 @@ from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.interfaces.suites import RunsSuite
 
 

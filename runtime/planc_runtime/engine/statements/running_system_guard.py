@@ -4,8 +4,6 @@ The scenario ends instead of going on without its faults, because its later chec
 A failure in an earlier scenario of the session counts too.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager

@@ -1,13 +1,10 @@
 """Factory for the loops of the `find largest` search and the `for X in N values` property test."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.engine.inputs.generator_client import generator_request
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -21,8 +18,11 @@ from planc_runtime.plan.expressions.expr import Expr
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
+lazy from planc_runtime.engine.inputs.generator_client import generator_request
+lazy from planc_runtime.engine.statements.capacity_search import LargestSearch
+lazy from planc_runtime.engine.statements.property_test_loop import Trials
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.statements.backlog_drain import BacklogDrain
 
 
@@ -41,8 +41,6 @@ class Searches:
     def find_largest(
         self, location: SourceLocation, name: str, values: Any, unit: str
     ) -> AsyncIterator[Expr]:
-        from planc_runtime.engine.statements.capacity_search import LargestSearch
-
         return LargestSearch(
             self.context,
             self.recorder,
@@ -65,8 +63,6 @@ class Searches:
         unlike: Any,
         python: str | None,
     ) -> AsyncIterator[AbstractAsyncContextManager[Expr]]:
-        from planc_runtime.engine.statements.property_test_loop import Trials
-
         scope = self.context.scope()
         wanted: dict[str, Any] = {
             "seed": self.config.seed,

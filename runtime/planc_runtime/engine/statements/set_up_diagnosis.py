@@ -3,8 +3,6 @@
 The plan is then a likelier cause than the system. The diagnosis never affects a verdict.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A fault does not wait by itself, because a plan may test what happens while a no
 a damaged node never gets ready. Only the line that needs the node waits.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Execution of single steps and expectations, in a scenario body or inside a block."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import math
@@ -9,7 +7,7 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.calls.executor import CallExecutor
@@ -83,10 +81,10 @@ from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
-    from planc_runtime.engine.watches.leak_checks import LeakChecks
+lazy from planc_runtime.engine.calls.unsent_call_detection import why_unsent
+lazy from planc_runtime.engine.judge.measures import counted_errors
+lazy from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
+lazy from planc_runtime.engine.watches.leak_checks import LeakChecks
 
 
 class _Expectation(NamedTuple):
@@ -247,8 +245,6 @@ class StepRunner:
         return MultiNodeResult(None, None, step.location, answers)
 
     async def _request_one(self, step: Step, *, must: bool) -> Expr:
-        from planc_runtime.engine.calls.unsent_call_detection import why_unsent
-
         first, *rest = step.arguments
         if step.kind == "exec":
             result, latency, quote = await self._executor.exec(first, step.options["on"], must=must)
@@ -483,8 +479,6 @@ class StepRunner:
         """Remember the errors that a limit counts, on which the checks of flows may rely."""
         for each in leaves(claim):
             if isinstance(each, Limit | NoRegression):
-                from planc_runtime.engine.judge.measures import counted_errors
-
                 for measure in each.measures if isinstance(each, Limit) else [each.measure]:
                     self._phases.limited |= counted_errors(
                         measure, self.claims.fact_collector.current()

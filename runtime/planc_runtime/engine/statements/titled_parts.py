@@ -1,7 +1,5 @@
 """The record of how far the titled parts of a scenario have run."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Evaluation of the values that `let`, `set`, `for` and the arguments of `steps` give to names."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
@@ -33,6 +31,7 @@ from planc_runtime.plan.values.cell_texts import texts_at
 from planc_runtime.plan.values.evaluation_errors import Missing, Undecided, WrongItems, WrongType
 from planc_runtime.plan.values.nodeset import NodeSet, NodeView
 from planc_runtime.plan.values.scope import Scope
+lazy from planc_runtime.plan.expressions.loop_items import loop_items
 
 
 @dataclass(slots=True)
@@ -69,8 +68,6 @@ class ValueEvaluator:
 
     async def items(self, values: Any, location: SourceLocation | None) -> Sequence[Any]:
         """Return the values of a `for`."""
-        from planc_runtime.plan.expressions.loop_items import loop_items
-
         await self.starting.wait_for(values)
         await self.context.refresh(values)
         with self.context.executing(describe(values)):

@@ -1,7 +1,5 @@
 """The one function that builds the summary of a run. No other part of the engine writes to it."""
 
-from __future__ import annotations
-
 from dataclasses import fields
 
 from planc_runtime.engine.judge.run_results import RunResults
@@ -10,6 +8,7 @@ from planc_runtime.engine.summary.verdict_text import explain_results
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.results.verdict_rule import set_verdict
+lazy from planc_runtime.engine.explain.accounts import reported_results
 
 
 def summarize(summary: ScenarioSummary, run_results: RunResults, accounts: Accounts) -> None:
@@ -31,7 +30,4 @@ def _results(run_results: RunResults, accounts: Accounts) -> list[ExpectationSum
     findings = run_results.findings
     if all(each.result is Result.PASSED for each in findings):
         return [each.shown for each in findings]
-    # Imported late, because a pass has no account.
-    from planc_runtime.engine.explain.accounts import reported_results
-
     return reported_results(findings, run_results.record, accounts)

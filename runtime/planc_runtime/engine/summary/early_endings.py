@@ -1,7 +1,5 @@
 """Translation of the exception that ends a run early into its ending, a result and a text."""
 
-from __future__ import annotations
-
 import os
 import re
 import traceback

@@ -1,7 +1,5 @@
 """A finished run of a scenario, and the rules for which of its results bind the other run."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from planc_runtime.backends.catalog import traits_of

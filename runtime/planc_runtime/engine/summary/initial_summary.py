@@ -1,7 +1,5 @@
 """The summary that a scenario has before it starts, which a killed run leaves behind."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The one result of a scenario that has a stress run and a declared run."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Detection of data that a new cluster already has, because it is stored outside its nodes."""
 
-from __future__ import annotations
-
 from itertools import islice
 
 from planc_runtime.history.history import History

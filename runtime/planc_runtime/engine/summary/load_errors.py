@@ -1,7 +1,5 @@
 """Classification of the errors of a load: those of a limiter or a full pool, and those of races."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Container, Iterator, Sequence

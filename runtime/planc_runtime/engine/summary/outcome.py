@@ -1,7 +1,5 @@
 """Completion of a run's summary with its verdict, the explanation and the facts of the run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from math import inf
@@ -63,6 +61,13 @@ from planc_runtime.results.verdict_rule import JUDGED, Ending
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.result_kinds import NODE, ResultKind
+lazy from planc_runtime.checkers.logged_errors import summarize_errors
+lazy from planc_runtime.engine.evidence.lost_answers import discount_unsent_requests
+lazy from planc_runtime.engine.explain.expected_exits import describe_expected_exits
+lazy from planc_runtime.engine.explain.story_details import Period, StoryDetails
+lazy from planc_runtime.engine.explain.violation_log_lines import lines_near
+lazy from planc_runtime.engine.summary.leftover_data import began_with_data
+lazy from planc_runtime.engine.watches.replaced_pods import untested_replacements
 
 _EXPLAINED = 3
 """The number of violations for which the logs are searched."""
@@ -104,8 +109,6 @@ class ScenarioOutcome:
             run_results.remark(f"the rest was skipped: {run_results.because}")
             summary.skip = None
         if any(each.sides for each in self.faults.all if each.kind not in HEALED_BY_START):
-            from planc_runtime.engine.evidence.lost_answers import discount_unsent_requests
-
             discount_unsent_requests(self.faults, self.oplog, self.phases)
         self.fact_collector.current()
         run_results.append(self._closing(restarted))
@@ -161,8 +164,6 @@ class ScenarioOutcome:
     def _untested_replacements(self) -> Iterable[Reason]:
         if not any(isinstance(each.node, PodNode) for each in self.topology.nodes()):
             return ()
-        from planc_runtime.engine.watches.replaced_pods import untested_replacements
-
         return untested_replacements(self.topology, self.oplog, self.phases, self.faults)
 
     def _explain(self) -> None:
@@ -188,11 +189,6 @@ class ScenarioOutcome:
 
     def _tell_stories(self) -> None:
         """Add the story of each result that decides the verdict, and all that the nodes logged."""
-        # Imported late, because a run that passes does not need it.
-        from planc_runtime.checkers.logged_errors import summarize_errors
-        from planc_runtime.engine.explain.story_details import Period, StoryDetails
-        from planc_runtime.engine.explain.violation_log_lines import lines_near
-
         summary, folder = self.recorder.summary, self.config.folder
         # Beside a failure, an undecided check needs no logs.
         found = failures_of(summary)
@@ -277,8 +273,6 @@ class ScenarioOutcome:
 
     def _mention_expected_exits(self, periods: Sequence[tuple[float, float]]) -> None:
         """List the exits that the plan caused or allowed, if they are near a failure or final."""
-        from planc_runtime.engine.explain.expected_exits import describe_expected_exits
-
         summary = self.recorder.summary
         down = {each.display_name for each in self.topology.nodes() if not each.running}
         looping = {e.data[NODE] for e in summary.expectations if e.kind is ResultKind.CRASH_LOOP}
@@ -327,9 +321,6 @@ class ScenarioOutcome:
         self.recorder.notes.turned_away = count_turned_away(self.oplog, self.phases, self.faults)
         self.recorder.notes.errors = count_errors(self.oplog, self.faults)
         if self.topology.world.real_time and not self.topology.key_suffix:
-            # Imported late, because a simulation does not need it.
-            from planc_runtime.engine.summary.leftover_data import began_with_data
-
             self.recorder.notes.began_with_data = began_with_data(self.oplog.history)
         run_results.remark(*self.recorder.notes.remarks)
         description.errors = self.config.errors.ranked(self._settled_at)

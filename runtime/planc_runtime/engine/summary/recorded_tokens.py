@@ -1,7 +1,5 @@
 """The tokens in the operations of a run, which only their names or their later use may reveal."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """The verdict of a stored scenario, which the judge derives again from the records of its runs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

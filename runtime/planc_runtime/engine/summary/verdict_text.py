@@ -1,7 +1,5 @@
 """The text that explains a scenario's verdict, which a summary stores as `because`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc_runtime.errors import (

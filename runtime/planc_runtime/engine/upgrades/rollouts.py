@@ -3,8 +3,6 @@
 The controller of the pods decides their order and pace. One fault spans the whole rollout.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -15,7 +13,6 @@ from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.start_waiter import StartWaiter
-from planc_runtime.engine.startup.target_rendering import render_release
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.engine.upgrades.version_builder import name_of_version
@@ -26,6 +23,7 @@ from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, indeterminate
 from planc_runtime.interfaces.targets import PodChange, RollsOut
 from planc_runtime.plan.statements.upgrades import Upgrade, Version
+lazy from planc_runtime.engine.startup.target_rendering import render_release
 
 _FOLLOW_TIMEOUT = 10.0
 """Seconds for the engine to notice a pod that its controller reports as ready."""

@@ -4,8 +4,6 @@ Each replacement is recorded as a fault, from the stop of the old version until 
 ready. Time windows, controls and evidence therefore treat it like a restart.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Mapping, Sequence

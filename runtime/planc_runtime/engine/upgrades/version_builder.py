@@ -1,7 +1,5 @@
 """Builder of a node's next version from its current one and the changes of an `upgrade`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any

@@ -2,8 +2,6 @@
 backend.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sys
@@ -12,7 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_host.program_lookup import import_advice, install_module
 from planc_runtime.backend_support.tenancy import require_host
@@ -27,7 +25,6 @@ from planc_runtime.engine.scenario_folder import FILES, FILES_VARIABLE
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.time_limit import TimeLimit
-from planc_runtime.engine.usercode.loader import call_function, load_client, load_reference
 from planc_runtime.engine.usercode.probe_function_listing import probe_functions
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, UserCodeFailed
 from planc_runtime.history.history import History
@@ -42,15 +39,17 @@ from planc_runtime.interfaces.backend import (
 from planc_runtime.interfaces.text_conversion import without_text
 from planc_runtime.plan.declarations.entities import Service
 from planc_runtime.plan.declarations.flows import Flow
-from planc_runtime.plan.expressions.environment_variables import env
 from planc_runtime.plan.modules.library_loader import folders_of
 from planc_runtime.plan.values.scope import Scope
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.usercode.python_process_client import (
-        PythonProcess,
-        PythonProcessClient,
-    )
+lazy from planc_runtime.clients.sql.transport import DRIVER, SqlTransport, driver_of
+lazy from planc_runtime.clients.user_exception_formatting import user_code_location
+lazy from planc_runtime.engine.usercode.loader import call_function, load_client, load_reference
+lazy from planc_runtime.engine.usercode.python_process_client import (
+    PythonProcess,
+    PythonProcessClient,
+)
+lazy from planc_runtime.engine.usercode.remote_transport import RemoteTransport
+lazy from planc_runtime.plan.expressions.environment_variables import env
 
 _OWN_PACKAGES = ("planc_libraries", "planc_runtime")
 _PYTHON_ENV = {"PYTHONUNBUFFERED": "1"}
@@ -178,8 +177,6 @@ class UserCode:
 
     async def describe_overdue_call(self) -> str:
         """Say where a function was when the scenario's timeout expired, or return ""."""
-        from planc_runtime.clients.user_exception_formatting import user_code_location
-
         if self._overdue is None:
             return ""
         reference, cancelled = self._overdue
@@ -243,16 +240,12 @@ class UserCode:
             methods = [name for name, each in spec.operations.items() if each.flow is None]
             return replace(spec, python=load_client(reference, folders, methods))
         python = partial(self._python, host, part)
-        from planc_runtime.engine.usercode.remote_transport import RemoteTransport
-
         if spec.over != "sql":
             return replace(
                 spec,
                 transport=lambda of: RemoteTransport(of, reference, _path_strings(folders), python),
             )
         python = partial(self._python_with, reference, folders, host, part)
-        from planc_runtime.clients.sql.transport import DRIVER, SqlTransport, driver_of
-
         return replace(
             spec,
             driver=reference.partition(":")[0],
@@ -295,8 +288,6 @@ class UserCode:
         assert isinstance(world, CanExec)
         name = f"{host}-{part + 1}" if part else host
         log = self.config.folder.absolute() / "logs" / f"python-of-{name}.log"
-        from planc_runtime.engine.usercode.python_process_client import PythonProcessClient
-
         python = PythonProcessClient(
             name,
             log,

@@ -1,7 +1,5 @@
 """Loader for the user's Python functions and client classes, named as `module:name`."""
 
-from __future__ import annotations
-
 import importlib
 import inspect
 import sys
@@ -10,10 +8,15 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 from weakref import WeakValueDictionary
+lazy from unittest import SkipTest
 
 from planc_host.git_exclusion import exclude_bytecode
 from planc_host.program_lookup import import_advice, install_module
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFailed
+lazy from planc_runtime.clients.user_exception_formatting import (
+    describe_exception,
+    user_code_location,
+)
 
 _modules: WeakValueDictionary[tuple[str, tuple[Path, ...]], ModuleType] = WeakValueDictionary()
 """Cache of modules by name and search path. A status function is called twenty times a second."""
@@ -69,13 +72,6 @@ async def awaited(
 
 def error_for(reference: str, error: Exception) -> PlancError:
     """Translate an exception of a user function into the error that the scenario reports."""
-    from unittest import SkipTest  # Imported late, because it would slow down each start.
-
-    from planc_runtime.clients.user_exception_formatting import (
-        describe_exception,
-        user_code_location,
-    )
-
     if isinstance(error, SkipTest):
         return NotInstalled(str(error), help="")
     if isinstance(error, AssertionError):
@@ -121,8 +117,6 @@ def _import(name: str, folders: Sequence[Path]) -> ModuleType:
 
 
 def _import_failure(name: str, error: BaseException) -> str:
-    from planc_runtime.clients.user_exception_formatting import describe_exception
-
     return f"the module {name!r} cannot be imported: {describe_exception(error)}"
 
 

@@ -1,7 +1,5 @@
 """The hosts of a Python process for user code, on a test network that consists of namespaces."""
 
-from __future__ import annotations
-
 import socket
 
 from planc_runtime.engine.usercode.network_host_thread_contexts import HostContext, HostContexts

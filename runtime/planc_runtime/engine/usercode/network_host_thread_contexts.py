@@ -2,8 +2,6 @@
 host.
 """
 
-from __future__ import annotations
-
 import contextvars
 from collections.abc import Callable
 from concurrent.futures import Executor, ThreadPoolExecutor

@@ -3,8 +3,6 @@
 These functions are never called: the receiving side substitutes its own function of the same name.
 """
 
-from __future__ import annotations
-
 from typing import Any, NoReturn
 
 

@@ -2,8 +2,6 @@
 call.
 """
 
-from __future__ import annotations
-
 from planc_runtime.plan.declarations.entities import Service
 from planc_runtime.plan.declarations.requests import Python
 

@@ -5,8 +5,6 @@ event loop, and blocking calls run in threads. The process exits as soon as its 
 and its supervisor kills it otherwise.
 """
 
-from __future__ import annotations
-
 import asyncio
 import faulthandler
 import os
@@ -21,7 +19,6 @@ from pathlib import Path
 from random import Random
 from typing import Any, NamedTuple
 
-from planc_host import optional_parts
 from planc_host.process_variables import GUARD_VARIABLE
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.python import PythonTransport
@@ -36,6 +33,11 @@ from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFa
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.frames import Frames, frame
+lazy from planc_runtime.backends.external.audit_filter import guard_python_process
+lazy from planc_runtime.checkers import HISTORY_CHECKS
+lazy from planc_runtime.checkers.budget import Budget
+lazy from planc_runtime.detection_power import with_power
+lazy from planc_runtime.engine.usercode.namespace_hosts import NamespaceHosts
 
 _MAX_THREADS = 256
 """The maximum number of concurrent blocking calls, including those that never return."""
@@ -188,10 +190,6 @@ class RequestServer(asyncio.Protocol):
         self, prop: str, history: History, reference: str, folders: Sequence[str], seed: int
     ) -> Verdict:
         """Check a history with a user-defined model, and analyze the power of the check."""
-        from planc_runtime.checkers import HISTORY_CHECKS
-        from planc_runtime.checkers.budget import Budget
-        from planc_runtime.detection_power import with_power
-
         options = {"model": load_reference(reference, list(map(Path, folders)))}
 
         def check() -> Verdict:
@@ -259,7 +257,7 @@ async def _serve(connection: socket.socket, hosts: HostContexts) -> None:
 
 def main() -> None:
     if guard := os.environ.get(GUARD_VARIABLE):
-        optional_parts.guard_python_process(guard)
+        guard_python_process(guard)
     # A dump of all threads stops at one that is just starting, before it reaches the crashed one.
     faulthandler.enable(all_threads=False, c_stack=False)
     folder, _, name = sys.argv[1].rpartition("/")
@@ -272,5 +270,5 @@ def main() -> None:
     _, descriptors, _, _ = socket.recv_fds(connection, 1, 1)
     hosts = HostContexts()
     if descriptors:
-        hosts = optional_parts.namespace_hosts(name.removesuffix(".sock"), descriptors[0])
+        hosts = NamespaceHosts(name.removesuffix(".sock"), descriptors[0])
     asyncio.run(_serve(connection, hosts))

@@ -1,7 +1,5 @@
 """RPC client for the process that runs user code."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

@@ -1,7 +1,5 @@
 """Transport that forwards the operations of a Python client to a Python process."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any

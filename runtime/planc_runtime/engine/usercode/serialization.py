@@ -4,8 +4,6 @@ A Python process accepts any class of planc. It returns only plain data, so that
 imports user code. Other objects stay in the Python process and are represented by a `RemoteObject`.
 """
 
-from __future__ import annotations
-
 import io
 import pickle
 from collections.abc import Callable, Mapping, Set

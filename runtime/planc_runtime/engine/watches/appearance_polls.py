@@ -1,7 +1,5 @@
 """The polls of one `appears`, which take snapshots of its query until they decide the check."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field

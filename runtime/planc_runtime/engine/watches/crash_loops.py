@@ -1,7 +1,5 @@
 """The watch over the nodes that a restart policy has started again, at the end of a run."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

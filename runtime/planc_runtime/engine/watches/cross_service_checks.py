@@ -4,8 +4,6 @@ Both watch for the whole bound, because a duplicate or a stale value can follow 
 `at least once` can end early.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -75,6 +73,9 @@ from planc_runtime.plan.values.value_formatting import show
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import CRASHES, HEALING_FAULTS
+lazy from planc_runtime.engine.judge.paged_reads import fault_times
+lazy from planc_runtime.engine.watches import paged_queries
+lazy from planc_runtime.engine.watches.paged_queries import page_of_comparison
 
 _REPEAT_PAUSE = 0.1
 _BUSY_PAUSE = 1.0
@@ -295,9 +296,6 @@ class CrossServiceChecks:
         """Review a verdict that rests on the rows which a list lacks."""
         if verdict.result is Result.PASSED and rule.at_least_once and not rule.never:
             return verdict
-        from planc_runtime.engine.judge.paged_reads import fault_times
-        from planc_runtime.engine.watches import paged_queries
-
         query, faults = wanted.query, self._faults()
         source = f"`{query.describe_request()}`"
         if rule.never:
@@ -527,9 +525,6 @@ class CrossServiceChecks:
         return Polled(verdict)
 
     def _unless_one_side_is_paged(self, failure: Verdict, failed: Sequence[Pair]) -> Verdict:
-        from planc_runtime.engine.judge.paged_reads import fault_times
-        from planc_runtime.engine.watches.paged_queries import page_of_comparison
-
         sent, times, verdict = self._sent(), fault_times(self._faults()), failure
         for first, second, comparison in failed:
             if (found := page_of_comparison((first, second), comparison, sent, times)) is None:

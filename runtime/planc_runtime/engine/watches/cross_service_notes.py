@@ -1,7 +1,5 @@
 """What the invariants across services of one scenario learn from each other."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """Extraction of ids and arguments from operations and rows, for invariants across services."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Verdict on the state in which a scenario leaves clusters that planc did not start."""
 
-from __future__ import annotations
-
 from planc_runtime.engine.record.claims import Heading
 from planc_runtime.engine.record.entries import SidecarRestarts
 from planc_runtime.engine.scenario_config import locate_scenario

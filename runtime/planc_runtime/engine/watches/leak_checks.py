@@ -1,7 +1,5 @@
 """The samples of `levels off`, and the extra rounds of a `repeat` that tell a pool from a leak."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import operator

@@ -1,7 +1,5 @@
 """The searches of node logs that expectations ask for."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
@@ -29,6 +27,8 @@ from planc_runtime.plan.statements.expectations import NoLogLine, Reached, place
 from planc_runtime.plan.values.comparisons import with_type
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.value_formatting import as_text
+lazy from planc_runtime.checkers.reached_log_markers import find_markers
+lazy from planc_vocabulary.log_searches import log_pattern
 
 _OUTPUT_DELAY = 0.25
 """Seconds by which a line may follow the response: many servers log afterwards, and a container's
@@ -79,8 +79,6 @@ class LogChecks:
 
     def _subject(self, wanted: NoLogLine) -> tuple[str, list[ClusterNode]]:
         """Return the regular expression and the nodes. Raises Missing."""
-        from planc_vocabulary.log_searches import log_pattern
-
         scope = self.context.scope()
         value = inserted_value(wanted.pattern, scope)
         if not isinstance(value, str | bytes | Number):
@@ -120,8 +118,6 @@ class LogChecks:
             spans = _spans(self._placed(wanted.window or window), timeline)
         except (Missing, KeyError) as missing:
             return Seen(Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe()))
-        from planc_runtime.checkers.reached_log_markers import find_markers
-
         markers = find_markers(name, self._logs(nodes), window=spans)
         return SearchedMarkers(wanted.describe(), markers, len(timeline.faults))
 

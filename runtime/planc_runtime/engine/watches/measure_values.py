@@ -1,7 +1,5 @@
 """The values of measures in expressions, and the comparisons that the judge decides for them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from dataclasses import dataclass, field, replace
 from math import nan

@@ -1,7 +1,5 @@
 """Review of `appears` and `agrees with` for a query that may return only a page of its rows."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from typing import Any

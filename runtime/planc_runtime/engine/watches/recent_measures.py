@@ -1,7 +1,5 @@
 """The measures of the last seconds of a running load, which a condition watches."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -30,6 +28,7 @@ from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_formatting import as_text
 from planc_vocabulary.measures import MEASURES_BY_LABEL
+lazy from planc_runtime.engine.clients.forgotten_keys import mark_forgotten_keys
 
 INTERVAL = 1.0
 """Seconds between two evaluations of a watched measure."""
@@ -77,8 +76,6 @@ class RecentMeasures:
 
     def mark_forgotten_keys(self, operations: Sequence[Operation]) -> None:
         if any(each.reply_class is ReplyClass.NOT_FOUND for each in operations):
-            from planc_runtime.engine.clients.forgotten_keys import mark_forgotten_keys
-
             mark_forgotten_keys(operations, self.oplog, self.phases, self.topology)
 
     def scraped(self, wanted: Measure, scope: Scope) -> dict[str, ScrapedMetric]:

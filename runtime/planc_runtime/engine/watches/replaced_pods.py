@@ -4,8 +4,6 @@ planc does not know which pod answered such a load. A release loses requests whe
 and when a new one joins, so a load that ends earlier has not tested the replacement.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import inf
 

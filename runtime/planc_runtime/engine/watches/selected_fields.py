@@ -4,8 +4,6 @@ A field that only the first source has may be stale there, lost in the second, o
 in the second. Only the plan can say that it does not matter.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The check of a plain condition in a window of the run."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import Any
 

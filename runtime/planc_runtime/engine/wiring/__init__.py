@@ -4,11 +4,8 @@ Each module builds one group of components. The groups exist only in this packag
 receives the components that it uses, and never a container of them.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cache, partial
-from typing import TYPE_CHECKING
 
 from planc_runtime.engine.explain.meetings import Meetings
 from planc_runtime.engine.explain.reach import Reach
@@ -26,10 +23,9 @@ from planc_runtime.engine.wiring.state import RunState, build_state
 from planc_runtime.engine.wiring.statements import build_statements
 from planc_runtime.interfaces.backend import World
 from planc_runtime.results.summary import ScenarioSummary
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
-    from planc_runtime.engine.watches.crash_loops import CrashLoops
+lazy from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
+lazy from planc_runtime.engine.startup.mock_server import MockServers
+lazy from planc_runtime.engine.watches.crash_loops import CrashLoops
 
 
 def assemble(
@@ -48,8 +44,6 @@ def assemble(
     interpreter = build_interpreter(run, monitoring, requests, checks, statements, recovery)
     mocks = None
     if config.declaration.mocks:
-        from planc_runtime.engine.startup.mock_server import MockServers
-
         mocks = MockServers(
             config, run.topology, run.context, run.recorder, run.faults, requests.certificates
         )
@@ -80,15 +74,10 @@ def assemble(
 
 
 def _replica_survey(evidence: Evidence) -> ReplicaSurvey:
-    # Imported late, because a run that passes does not need it.
-    from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
-
     return ReplicaSurvey(evidence.final_reads)
 
 
 def _crash_loops(run: RunState, monitoring: Monitoring) -> CrashLoops:
-    from planc_runtime.engine.watches.crash_loops import CrashLoops
-
     return CrashLoops(
         run.config,
         run.topology,

@@ -1,7 +1,5 @@
 """Construction of the components that turn expectations into claims, and have them examined."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cache, partial
@@ -20,9 +18,13 @@ from planc_runtime.engine.wiring.evidence import Evidence
 from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
+lazy from planc_runtime.engine.calls.dead_nodes import DeadNodes
+lazy from planc_runtime.engine.calls.read_pace import ReadPace
+lazy from planc_runtime.engine.monitor.level_sampler import LevelSampler
+lazy from planc_runtime.engine.watches import cross_service_checks, leak_checks
+lazy from planc_runtime.engine.watches.cross_service_notes import CrossServiceNotes
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.calls.dead_nodes import DeadNodes
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.watches.cross_service_checks import CrossServiceChecks
     from planc_runtime.engine.watches.leak_checks import LeakChecks
     from planc_runtime.engine.watches.measure_values import MeasureValues
@@ -90,12 +92,7 @@ def build_checks(
 def _cross_service_checks(
     run: RunState, evidence: Evidence, dead_nodes: Callable[[], DeadNodes]
 ) -> CrossServiceChecks:
-    # Imported late, because few scenarios need them.
-    from planc_runtime.engine.calls.read_pace import ReadPace
-    from planc_runtime.engine.watches.cross_service_checks import CrossServiceChecks
-    from planc_runtime.engine.watches.cross_service_notes import CrossServiceNotes
-
-    return CrossServiceChecks(
+    return cross_service_checks.CrossServiceChecks(
         run.context,
         run.oplog,
         run.phases,
@@ -111,16 +108,9 @@ def _cross_service_checks(
 
 
 def _dead_nodes(run: RunState, requests: Requests) -> DeadNodes:
-    # Imported late, because few scenarios need it.
-    from planc_runtime.engine.calls.dead_nodes import DeadNodes
-
     return DeadNodes(run.topology, run.context, requests.default_cluster)
 
 
 def _leak_checks(run: RunState, observer: Observer, controls: ControlHooks) -> LeakChecks:
-    # Imported late, because few scenarios need them.
-    from planc_runtime.engine.monitor.level_sampler import LevelSampler
-    from planc_runtime.engine.watches.leak_checks import LeakChecks
-
     sampler = LevelSampler(run.context, run.topology, observer)
-    return LeakChecks(sampler, run.recorder, controls, run.time_limit)
+    return leak_checks.LeakChecks(sampler, run.recorder, controls, run.time_limit)

@@ -1,7 +1,5 @@
 """Construction of the components that send requests to gather evidence: loads and later reads."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from planc_runtime.engine.calls.replica_finder import ReplicaFinder

@@ -1,12 +1,8 @@
 """Construction of the interpreter of the scenario body, or of the variant of its strategy."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
-from functools import partial
 from typing import Any
 
-from planc_host import optional_parts
 from planc_runtime.engine.recovery.check import Recovery
 from planc_runtime.engine.statements.clean_up import CleanUp
 from planc_runtime.engine.statements.interpreter import Interpreter
@@ -15,6 +11,8 @@ from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements
+lazy from planc_runtime.live import wiring as live_wiring
+lazy from planc_runtime.races.wiring import explore_together
 
 Hold = Callable[[Mapping[str, Any]], Awaitable[None]]
 
@@ -51,7 +49,7 @@ def build_interpreter(
             run.faults,
             statements.waiter,
         ),
-        partial(optional_parts.explore_together, run, requests, statements),
+        lambda block, earlier: explore_together(run, requests, statements, block, earlier),
     )
 
 
@@ -66,5 +64,4 @@ def build_hold(
     """Return the function that keeps the cluster up after the verdict, if it is requested."""
     if run.config.options.hold_fd is None:
         return None
-    hold: Hold = optional_parts.hold(run, monitoring, requests, checks, statements, interpreter)
-    return hold
+    return live_wiring.build_hold(run, monitoring, requests, checks, statements, interpreter)

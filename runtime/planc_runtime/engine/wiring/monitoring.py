@@ -1,7 +1,5 @@
 """Construction of the probes and the monitors that watch the nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cache, partial
@@ -25,8 +23,11 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.wiring.state import RunState
 from planc_vocabulary.scenario_facts import Feature
+lazy from planc_runtime.engine.calls.status_calls import StatusCalls
+lazy from planc_runtime.engine.watches import measure_values
+lazy from planc_runtime.engine.watches.recent_measures import RecentMeasures
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.watches.measure_values import MeasureValues
 
 
@@ -113,15 +114,9 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
 def _measure_values(
     run: RunState, scraper: MetricsScraper, gauges: ResourceGauges
 ) -> MeasureValues:
-    # Imported late, because many scenarios have no measure.
-    from planc_runtime.engine.watches.measure_values import MeasureValues
-    from planc_runtime.engine.watches.recent_measures import RecentMeasures
-
     recent = RecentMeasures(run.topology, run.context, run.oplog, run.phases, scraper)
-    return MeasureValues(recent, gauges, run.fact_collector)
+    return measure_values.MeasureValues(recent, gauges, run.fact_collector)
 
 
 def _status_calls(factory: ClientFactory) -> CallSender:
-    from planc_runtime.engine.calls.status_calls import StatusCalls
-
     return StatusCalls(factory)

@@ -1,7 +1,5 @@
 """Construction of the checks that a service works again after its faults."""
 
-from __future__ import annotations
-
 from planc_runtime.engine.recovery.check import Recovery
 from planc_runtime.engine.recovery.interrupted_flows import InterruptedFlows
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors

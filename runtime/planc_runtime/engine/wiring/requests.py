@@ -1,7 +1,5 @@
 """Construction of the clients, and of the components that execute the calls of a plan."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 

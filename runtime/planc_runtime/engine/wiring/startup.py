@@ -1,7 +1,5 @@
 """Construction of the components that start nodes and replace them with other versions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
@@ -25,6 +23,7 @@ from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.faults.injector import FaultInjector
+lazy from planc_runtime.engine.startup.setup_sharing import SetupSharing
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,8 +66,6 @@ def build_launcher(
     placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs", config)
     waiter, sharing = startup.waiter, None
     if config.options.setup_copies is not None:
-        from planc_runtime.engine.startup.setup_sharing import SetupSharing
-
         sharing = SetupSharing(
             config, topology, monitoring.user_code, monitoring.observer, requests.executor, waiter
         )

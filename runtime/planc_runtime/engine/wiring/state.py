@@ -1,7 +1,5 @@
 """Construction of the state of a run, which every other component reads or writes."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from random import SystemRandom
 

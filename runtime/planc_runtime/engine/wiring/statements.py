@@ -1,14 +1,10 @@
 """Construction of the components that execute steps, faults, blocks and searches."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING
 
-from planc_host import optional_parts
 from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.recovery.circumstances import Circumstances
 from planc_runtime.engine.recovery.commands import CommandRecovery
@@ -38,13 +34,14 @@ from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.statements.variables import CHOICES
 from planc_runtime.plan.values.scope import RECENT_INDEXES
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.statements.backlog_drain import BacklogDrain
-    from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
-    from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
-    from planc_runtime.interfaces.suites import RunsSuite
-    from planc_runtime.plan.declarations.entities import Suite
+lazy from planc_runtime.engine.recovery.comparison_run import FaultlessInjector
+lazy from planc_runtime.engine.statements.backlog_drain import BacklogDrain
+lazy from planc_runtime.engine.statements.first_success import withhold_fault
+lazy from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
+lazy from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
+lazy from planc_runtime.interfaces.suites import RunsSuite
+lazy from planc_runtime.plan.declarations.entities import Suite
+lazy from planc_runtime.suites.factory import open_suite
 
 
 @dataclass(frozen=True, slots=True)
@@ -151,23 +148,14 @@ def build_statements(
 
 
 def _backlog_drain(run: RunState, blocks: BlockRunner) -> BacklogDrain:
-    # Imported late, because few scenarios search.
-    from planc_runtime.engine.statements.backlog_drain import BacklogDrain
-
     return BacklogDrain(run.topology, run.context, run.oplog, run.phases, blocks, run.config.added)
 
 
 def _set_up_diagnosis(run: RunState) -> SetUpDiagnosis:
-    # Imported late, because a simulation that passes does not need it.
-    from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
-
     return SetUpDiagnosis(run.config, run.topology, run.oplog, run.phases, run.faults)
 
 
 def _guard(run: RunState, checks: Checks, aborts: AbortMonitor) -> RunningSystemGuard:
-    from planc_runtime.engine.statements.first_success import withhold_fault
-    from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
-
     wait_for_load = None
     if isinstance(run.world, InjectsThroughHooks):
         # The first fault depends on the responses that a load has received so far.
@@ -192,8 +180,6 @@ def _injectors(
 ) -> Callable[..., FaultInjector]:
     injector = FaultInjector
     if run.config.comparison_of:
-        from planc_runtime.engine.recovery.comparison_run import FaultlessInjector
-
         injector = FaultlessInjector
     return partial(
         injector,
@@ -211,7 +197,7 @@ def _injectors(
 
 
 async def _open_suite(run: RunState, requests: Requests, suite: Suite) -> RunsSuite:
-    runner: RunsSuite = await optional_parts.open_suite(
+    return await open_suite(
         suite,
         run.config,
         run.topology,
@@ -221,4 +207,3 @@ async def _open_suite(run: RunState, requests: Requests, suite: Suite) -> RunsSu
         run.overload,
         requests.controls,
     )
-    return runner

@@ -1,7 +1,5 @@
 """Importers for the history formats of Jepsen, Knossos, Elle, elle-cli and Porcupine."""
 
-from __future__ import annotations
-
 from planc_runtime.history.importers.event_pairing import Import, history_of
 from planc_runtime.history.importers.format_detection import events_in, is_importable
 from planc_runtime.history.importers.value_decoding import Undecided

@@ -4,8 +4,6 @@ A drain that ran alone dequeued its elements one after the other. One that overl
 operations did so at unknown moments, so each of its dequeues spans the whole drain.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence

@@ -5,8 +5,6 @@ tags such as `#jepsen.history.Op` are ignored. The available libraries take a mi
 that this parser reads in seconds, and they reject unknown tags.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

@@ -5,8 +5,6 @@ completes as `info`, or never completes, is indeterminate. The order of the even
 precedence over their timestamps.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field

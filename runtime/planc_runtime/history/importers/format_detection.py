@@ -1,7 +1,5 @@
 """Detection of an imported history's file format, and parsing of its events."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

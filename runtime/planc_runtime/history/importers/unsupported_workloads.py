@@ -1,7 +1,5 @@
 """Detection of imported workloads that no checker supports, so that they are rejected by name."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any

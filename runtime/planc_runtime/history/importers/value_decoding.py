@@ -6,17 +6,13 @@ values are pairs of a key and a value. `add 5` is an increment if reads return a
 an element if they return a collection.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.history.importers.edn import EdnSet, text_of
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
-
-if TYPE_CHECKING:
-    from planc_runtime.history.importers.events import Event
+lazy from planc_runtime.history.importers.events import Event
 
 _RETURNING_VERBS = frozenset(
     {"read", "dequeue", "pop", "acquire", "release", "read_all", "watch", "drain"}

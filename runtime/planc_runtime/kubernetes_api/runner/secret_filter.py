@@ -1,7 +1,5 @@
 """Removal of Secret values from the files and progress lines that leave the runner pod."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

@@ -5,8 +5,6 @@ ends or falls silent, it stops the session, undoes the journal and deletes the r
 including its own pod. It prints nothing of a session, because pod logs are not redacted.
 """
 
-from __future__ import annotations
-
 import asyncio
 import signal
 from contextlib import suppress

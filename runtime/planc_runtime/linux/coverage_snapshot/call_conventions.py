@@ -1,7 +1,5 @@
 """The registers of a traced thread on each processor, and how a function is called with them."""
 
-from __future__ import annotations
-
 import platform
 from typing import BinaryIO, Protocol
 

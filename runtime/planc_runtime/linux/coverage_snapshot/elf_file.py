@@ -1,7 +1,5 @@
 """A reader for the sections and the static symbols of a 64-bit ELF file, without loading it."""
 
-from __future__ import annotations
-
 import mmap
 import struct
 from collections.abc import Iterator

@@ -5,8 +5,6 @@ signal, and none does on a crash. The layouts below are those of Go's `internal/
 version 1 since Go 1.20, and any other version is left alone.
 """
 
-from __future__ import annotations
-
 import struct
 import time
 from collections.abc import Iterator

@@ -16,8 +16,6 @@ are resumed from the start, because a save waits for one that was stopped in the
 such as V8's compiler.
 """
 
-from __future__ import annotations
-
 import signal
 import time
 from collections.abc import Container

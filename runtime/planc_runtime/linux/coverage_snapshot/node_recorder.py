@@ -1,7 +1,5 @@
 """The writer of a measured node's journal, which a backend informs of each start and end."""
 
-from __future__ import annotations
-
 import os
 import signal
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The facts about a process that decide how its coverage can be saved, read from /proc."""
 
-from __future__ import annotations
-
 import os
 import platform
 from contextlib import suppress

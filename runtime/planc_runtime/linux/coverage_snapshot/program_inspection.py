@@ -1,7 +1,5 @@
 """Recognition of a program's language and of its coverage instrumentation."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Sequence

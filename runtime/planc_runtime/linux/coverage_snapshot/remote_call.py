@@ -3,8 +3,6 @@
 The function returns to address 0. The resulting fault ends the call, and the process never sees it.
 """
 
-from __future__ import annotations
-
 import ctypes
 import signal
 import time

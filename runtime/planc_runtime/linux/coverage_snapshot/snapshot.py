@@ -1,7 +1,5 @@
 """The saving of all processes of one node, directly before planc sends it a signal to end it."""
 
-from __future__ import annotations
-
 import os
 import signal
 import time

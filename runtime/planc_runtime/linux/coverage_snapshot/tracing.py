@@ -1,7 +1,5 @@
 """Control of single threads of another process through ptrace, while the others stand still."""
 
-from __future__ import annotations
-
 import os
 import threading
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The faults that work on an engine's kernel, as a privileged container there finds them."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

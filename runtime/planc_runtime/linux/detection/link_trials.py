@@ -4,8 +4,6 @@ A trial raises OSError if the kernel refuses the fault, or accepts it without th
 for something not to happen, so they take milliseconds where the faults work.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import time

@@ -6,8 +6,6 @@ In order of preference, the modes are `root`, `userns` (namespaces owned by an u
 faults).
 """
 
-from __future__ import annotations
-
 import functools
 import json
 import os

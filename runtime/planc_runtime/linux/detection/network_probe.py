@@ -6,8 +6,6 @@ observes each kind of fault once. Everything that it creates disappears with the
 It is run as `python -I -S -c ... main()` with the mode as its argument, and prints a JSON object.
 """
 
-from __future__ import annotations
-
 import errno
 import json
 import os

@@ -2,8 +2,6 @@
 network.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from planc_host.system_calls.paths import text_or_empty

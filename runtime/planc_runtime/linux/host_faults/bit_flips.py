@@ -1,7 +1,5 @@
 """The bit flip fault, which corrupts a node's files in place, even while they are open."""
 
-from __future__ import annotations
-
 import os
 import random
 from collections.abc import Callable, Collection

@@ -4,8 +4,6 @@ The command is not part of the node, and its writes are not journaled. Its syncs
 node's writes durable. It waits until a sync is recorded, so that no later write counts as synced.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

@@ -6,8 +6,6 @@ and subtracts their usage from what the share grants. A node that needs less tha
 stopped, and a node with many busy threads is stopped sooner.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -4,8 +4,6 @@ Entries and directories are identified by identity and not by path, so a renamed
 entries. A hard link in the store keeps alive the file that a durable entry refers to.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import stat

@@ -6,8 +6,6 @@ exit. If the fault kills the node, a response and the final report can arrive to
 counts. Counters are therefore kept per incarnation, so that none is counted twice.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Mapping
 

@@ -1,7 +1,5 @@
 """A minimal ELF symbol reader, sufficient to locate the functions of the vDSO."""
 
-from __future__ import annotations
-
 import struct
 
 _DYNAMIC = 2

@@ -1,7 +1,5 @@
 """Handle that heals an injected clock, disk or resource fault and reports its evidence."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import Any
 

@@ -5,8 +5,6 @@ Offsets, drifts and delays are summed, and the lowest limit wins. Rules belong t
 apply to every incarnation that starts while they are active.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable
 from typing import Any

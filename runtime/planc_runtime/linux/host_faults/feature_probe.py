@@ -6,8 +6,6 @@ version numbers prove nothing. A child of the supervisor has the same permission
 works on it works on nodes.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import mmap

@@ -7,8 +7,6 @@ As on Linux, a failed sync drops the dirty pages. Later syncs leave their old by
 until the node writes to those pages again.
 """
 
-from __future__ import annotations
-
 import bisect
 import contextlib
 import os

@@ -3,8 +3,6 @@
 Writes with O_SYNC or io_uring bypass them. If no sync is seen, the fault had no effect.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import heapq

@@ -7,13 +7,11 @@ The same message is used to inject a fault, to heal it, and to start an incarnat
 fault. In the last case, it is applied before the first instruction.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import selectors
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.backend_support.disk_errors import DiskErrors
 from planc_runtime.linux.host_faults import command_syncs, rlimits
@@ -31,12 +29,9 @@ from planc_runtime.linux.proxy.route_resolver import RouteResolver
 from planc_runtime.linux.proxy.syscall_redirector import Redirector
 from planc_runtime.linux.syscalls.container_paths import ContainerPaths
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
-
-if TYPE_CHECKING:
-    from planc_runtime.linux.host_faults.io_steps.interceptor import StepInterceptor
-    from planc_runtime.linux.host_faults.io_steps.statement_interceptor import (
-        StatementInterceptor,
-    )
+lazy from planc_runtime.linux.host_faults.io_steps.interceptor import StepInterceptor
+lazy from planc_runtime.linux.host_faults.io_steps.statement_interceptor import StatementInterceptor
+lazy from planc_runtime.linux.netns.loopback_binds import LoopbackBinds
 
 State = dict[str, Any]
 
@@ -93,20 +88,12 @@ class HostFaultInjector:
             self._syncs.on_sync = self._writes.record_sync
             self._syncs.on_failure = self._writes.record_failed_sync
             if "steps" in files:
-                from planc_runtime.linux.host_faults.io_steps.interceptor import (
-                    StepInterceptor,
-                )
-
                 self._steps = StepInterceptor(
                     self._broker, files["steps"], disks, files.get("mounts"), self._writes.refuse
                 )
                 self._errors.is_reserved = self._steps.is_holding
                 self._gates.append(self._steps)
         if files is not None and "statements" in files:
-            from planc_runtime.linux.host_faults.io_steps.statement_interceptor import (
-                StatementInterceptor,
-            )
-
             self._gates.append(StatementInterceptor(self._broker, files["statements"]))
         for gate in self._gates:
             self._selector.register(gate, selectors.EVENT_READ)
@@ -138,8 +125,6 @@ class HostFaultInjector:
 
     def widen_loopback_binds(self) -> None:
         """Make a node that listens on localhost reachable. Call this after `watch`."""
-        from planc_runtime.linux.netns.loopback_binds import LoopbackBinds
-
         assert self._broker is not None
         LoopbackBinds(self._broker)
 

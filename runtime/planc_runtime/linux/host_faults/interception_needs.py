@@ -5,8 +5,6 @@ fail with EINTR otherwise. Nothing is therefore intercepted without a fault that
 for what `linux.sharing` must see while scenarios run side by side.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_vocabulary.faults import FREEZING, kinds_of

@@ -1,7 +1,5 @@
 """The power loss fault, which rolls the data of a stopped node back to its durable state."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

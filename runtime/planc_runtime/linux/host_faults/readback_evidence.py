@@ -2,8 +2,6 @@
 afterwards.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ The kernel reports such a failure only to the caller. The calls are therefore in
 execute, and counted if they cannot succeed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container
 
 from planc_runtime.linux.host_faults import rlimits

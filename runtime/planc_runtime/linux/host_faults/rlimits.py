@@ -2,8 +2,6 @@
 change.
 """
 
-from __future__ import annotations
-
 import os
 import resource
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Execution of the first part of an intercepted write, because seccomp cannot change its length."""
 
-from __future__ import annotations
-
 import mmap
 import os
 

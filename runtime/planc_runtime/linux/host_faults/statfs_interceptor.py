@@ -4,8 +4,6 @@ Some programs size their store by the free space (NATS JetStream) or stop before
 handler makes the call on their behalf and alters the result.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import struct

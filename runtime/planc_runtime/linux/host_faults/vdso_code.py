@@ -8,8 +8,6 @@ a drifting clock never jumps.
     result = now + (now - base) * rate / 2^32 + offset
 """
 
-from __future__ import annotations
-
 LISTING = """
 .intel_syntax noprefix
 slot:     .quad 0

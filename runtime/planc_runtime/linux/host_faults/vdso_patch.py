@@ -8,8 +8,6 @@ exec discards it.
 Timers and wall clock deadlines are handled by the kernel and are not affected.
 """
 
-from __future__ import annotations
-
 import os
 import platform
 import struct

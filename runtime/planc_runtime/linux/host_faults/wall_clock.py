@@ -4,8 +4,6 @@ A node that starts while its clock is wrong is patched before its first instruct
 it executes later is patched within 250 ms, so a shorter-lived one can see the real time.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import time

@@ -5,8 +5,6 @@ Interception costs a few microseconds per write, including writes to sockets, so
 in scenarios with such faults. Calls outside the node's disk continue unchanged.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

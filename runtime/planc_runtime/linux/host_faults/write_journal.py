@@ -11,8 +11,6 @@ supervisor or by `power_loss`.
 A file with a shared writable mapping is copied at every sync.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import json

@@ -8,8 +8,6 @@ The lock is the name of an abstract Unix socket. It disappears with the last pro
 socket and leaves no file. Like the loopback interface, it is scoped to the network namespace.
 """
 
-from __future__ import annotations
-
 import errno
 import random
 import socket

@@ -2,8 +2,6 @@
 port.
 """
 
-from __future__ import annotations
-
 import errno
 import socket
 from collections.abc import Callable, Mapping

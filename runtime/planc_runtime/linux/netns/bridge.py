@@ -6,8 +6,6 @@ firewall. Neighbour entries are permanent and ports forward immediately, so the 
 two hosts is as fast as any other.
 """
 
-from __future__ import annotations
-
 import errno
 import ipaddress
 import os

@@ -1,7 +1,5 @@
 """Injection and healing of the faults that cut connections silently or in the middle of a reply."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from planc_runtime.backend_support import fault_effect_reports

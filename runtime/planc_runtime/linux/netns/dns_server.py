@@ -8,8 +8,6 @@ packages. It knows only A records and forwards nothing, so an unknown name fails
 a server failure for five seconds.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import struct

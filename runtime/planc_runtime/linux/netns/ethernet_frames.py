@@ -6,8 +6,6 @@ corrupted, its checksum must be computed. Otherwise a later computation would co
 and the application would accept the bad bytes.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from random import Random

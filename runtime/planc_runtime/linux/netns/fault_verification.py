@@ -6,13 +6,10 @@ that are reset, and a delay by the latency of probes. A link is not probed if an
 could swallow the probe.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
-from typing import TYPE_CHECKING
 
 from planc_host.polling import poll_async
 from planc_runtime.interfaces.fault_evidence import (
@@ -26,9 +23,7 @@ from planc_runtime.linux.netns.bridge import Pair
 from planc_runtime.linux.netns.link_rule_merging import shape_of
 from planc_runtime.linux.netns.probe_socket import DISCARD_PORT
 from planc_vocabulary.phrases import plural
-
-if TYPE_CHECKING:
-    from planc_runtime.linux.netns.link_control import LinkControl
+lazy from planc_runtime.linux.netns.link_control import LinkControl
 
 PROBE_TIMEOUT = 5.0
 """Seconds within which a probe must be dropped or arrive. It normally takes microseconds, but the

@@ -5,8 +5,6 @@ files are in the scenario directory and are mounted over /etc/hosts in each node
 They are rewritten in place, because a bind mount refers to the inode.
 """
 
-from __future__ import annotations
-
 import os
 from collections import Counter
 from collections.abc import Iterable, Sequence

@@ -4,8 +4,6 @@ A packet must fit into the socket's buffer, and a partition of 254 hosts lists 3
 message takes several packets, of which the last ends with a newline.
 """
 
-from __future__ import annotations
-
 import json
 import socket
 from collections.abc import Sequence

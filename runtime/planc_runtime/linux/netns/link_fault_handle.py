@@ -5,8 +5,6 @@ lasts exactly from injection to removal. If it is not verified by then, the evid
 confirmation from the kernel or the proxy.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any

@@ -7,12 +7,9 @@ The effect of a fault comes from the per-link packet counters of the kernel and 
 are not traffic of the system and are subtracted.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.interfaces.fault_evidence import (
@@ -38,9 +35,7 @@ from planc_runtime.linux.netns.link_fault_handle import LinkFaultHandle as LinkF
 from planc_runtime.linux.netns.link_fault_handle import inactive_handle
 from planc_runtime.linux.netns.link_rule_merging import shape_of
 from planc_runtime.linux.netns.rpc_client import NetnsError
-
-if TYPE_CHECKING:
-    from planc_runtime.linux.netns.link_control import LinkControl
+lazy from planc_runtime.linux.netns.link_control import LinkControl
 
 Changes = dict[Pair, tuple[LinkRule, LinkRule]]
 

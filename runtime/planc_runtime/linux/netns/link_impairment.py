@@ -4,8 +4,6 @@ Each link has its own random generator, seeded with the scenario's seed and the 
 n-th frame of a link is therefore treated identically in every run.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 from typing import Any

@@ -6,8 +6,6 @@ The frames have a private EtherType.
 They take the same path as all traffic between two hosts, and need no program on the target.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import itertools

@@ -1,7 +1,5 @@
 """Tracker of the active network faults, and of their combined rule for each pair of hosts."""
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from typing import Any
 

@@ -8,8 +8,6 @@ because they are not traffic of the system.
 Before any of that, the kernel adds both ends of each SYN and UDP datagram to the set `calls`.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 

@@ -3,8 +3,6 @@
 The packets cross the bridge with the host's own address, so link faults apply to them.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import struct

@@ -1,7 +1,5 @@
 """The request that leads ports of a node's localhost to other nodes; see `localhost_forwarding`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from planc_runtime.interfaces.node import Placement

@@ -4,8 +4,6 @@ Development servers listen on these. Connections then reach the program's own so
 faults look exactly as they do for any other node.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 

@@ -6,8 +6,6 @@ server creates each socket on the host and passes it back. This needs no privile
 a namespace, and other threads are not affected.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import select

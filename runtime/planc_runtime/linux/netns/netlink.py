@@ -3,8 +3,6 @@
 The supervisor needs little of netlink and starts without site-packages, so it uses no library.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import struct

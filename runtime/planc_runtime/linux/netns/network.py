@@ -2,8 +2,6 @@
 link faults.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import contextvars
@@ -28,6 +26,7 @@ from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.port_faults import impair_port
 from planc_runtime.linux.netns.port_filter import FilterEntry
 from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
+lazy from planc_runtime.linux.netns.packet_capture import PacketCapture
 
 TESTER = "planc"
 """The host from which the scenario acts by default."""
@@ -161,8 +160,6 @@ class NetnsNetwork:
 
     def capture(self, host: str) -> Capture:
         """See `ControlsClientHosts`."""
-        from planc_runtime.linux.netns.packet_capture import PacketCapture
-
         factory = socket_factory.NetnsSocketFactory(self.rpc, host)
         return PacketCapture(factory.descriptor(socket.AF_PACKET, socket.SOCK_DGRAM, 0))
 

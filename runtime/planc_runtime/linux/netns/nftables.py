@@ -4,8 +4,6 @@ A fault is a set of elements that a rule looks up. Injecting or healing any part
 one atomic message, and each element's counter shows how many packets it affected.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

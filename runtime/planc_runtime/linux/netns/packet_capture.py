@@ -1,7 +1,5 @@
 """Capture of the heads of a host's TCP and UDP packets; see `interfaces.client_hosts`."""
 
-from __future__ import annotations
-
 import socket
 import struct
 

@@ -5,14 +5,11 @@ switch. A probe is a TCP segment of the port with a wrong checksum. It takes the
 traffic, but no program ever receives it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from planc_host.polling import poll_async
 from planc_runtime.backend_support import fault_effect_reports
@@ -31,9 +28,7 @@ from planc_runtime.linux.netns.port_filter import (
 )
 from planc_runtime.linux.netns.probe_socket import DISCARD_PORT
 from planc_runtime.linux.netns.rpc_client import NetnsError
-
-if TYPE_CHECKING:
-    from planc_runtime.linux.netns.link_control import LinkControl
+lazy from planc_runtime.linux.netns.link_control import LinkControl
 
 FAULT_NUMBERS = itertools.count(1)
 

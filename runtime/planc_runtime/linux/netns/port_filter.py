@@ -4,8 +4,6 @@ The rules are in the namespace of the receiving host. There they also see multic
 reassembled fragments, and frames that passed through the switch instead of the bridge.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from collections import Counter

@@ -1,7 +1,5 @@
 """Raw socket for link probes. Helper processes import this module without asyncio."""
 
-from __future__ import annotations
-
 import socket
 
 ETHERTYPE = 0x88B5

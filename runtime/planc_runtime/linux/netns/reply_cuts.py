@@ -1,7 +1,5 @@
 """Installation and removal of the filters in the switch that cut replies short."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc_runtime.linux.netns import tcp_reset

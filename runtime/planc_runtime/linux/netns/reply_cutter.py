@@ -3,8 +3,6 @@
 The server's end stays open while the fault lasts, so that it retransmits what another fault drops.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import dataclass, field

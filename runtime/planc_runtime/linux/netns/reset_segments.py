@@ -5,8 +5,6 @@ number in its reply to a segment outside its window. Both segments reach it thro
 interface, so no link fault affects them, and its program need not be running.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import itertools

@@ -5,8 +5,6 @@ Calls block, because a response takes only a few system calls and the caller nee
 socket immediately. The client is thread-safe.
 """
 
-from __future__ import annotations
-
 import socket
 import threading
 from typing import Any

@@ -8,8 +8,6 @@ process. A socket stays in the namespace in which it was created, so a client ca
 host without privileges and without entering a namespace.
 """
 
-from __future__ import annotations
-
 import os
 import select
 import socket
@@ -18,6 +16,7 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from planc_host.file_view import builder
+from planc_host.lazy_imports import load_lazy_imports
 from planc_host.network_mode_variable import USERNS
 from planc_host.system_calls import namespaces
 from planc_runtime.interfaces.name_table import NameTable
@@ -34,6 +33,7 @@ from planc_runtime.linux.netns.probe_socket import open_probe_socket
 from planc_runtime.linux.netns.reply_cuts import ReplyCuts
 from planc_runtime.linux.netns.silent_cuts import SilentCuts
 from planc_runtime.linux.netns.traffic_steering import PortLink, Steering
+lazy from planc_runtime.linux.netns import localhost_forwarding, sandbox_holder
 
 
 class WithDescriptors(NamedTuple):
@@ -126,12 +126,11 @@ class NetnsServer:
         """Move this process, a node supervisor that is about to start its node, to the node's
         host. In a sandbox, a child process returns instead.
         """
+        load_lazy_imports()  # The node's view of the files may hide planc.
         host = self._bridge.hosts[name]
         namespaces.enter(host.network, os.CLONE_NEWNET)
         namespaces.set_hostname(name)
         if sandbox and self.sandbox is not None:
-            from planc_runtime.linux.netns import sandbox_holder
-
             sandbox_holder.enter(self.sandbox)
         else:
             if view:
@@ -187,16 +186,12 @@ class NetnsServer:
         return WithDescriptors(view.layers, [view.root, os.dup(view.store)])
 
     def _do_create_sandbox(self, real: str, project: str, withheld: str | None) -> object:
-        from planc_runtime.linux.netns import sandbox_holder
-
         assert self.view is not None
         holder = sandbox_holder.start(self.view, project, real, withheld)
         self.sandbox = holder.pid
         return holder
 
     def _do_forward_localhost(self, name: str, targets: list[tuple[int, str]]) -> None:
-        from planc_runtime.linux.netns import localhost_forwarding
-
         localhost_forwarding.forward(self._bridge, name, dict(targets))
 
     def _do_add_names(self, groups: dict[str, list[str]]) -> None:

@@ -1,7 +1,5 @@
 """An rtnetlink client for the interfaces, addresses and neighbours of a network namespace."""
 
-from __future__ import annotations
-
 import socket
 import struct
 from collections.abc import Iterable

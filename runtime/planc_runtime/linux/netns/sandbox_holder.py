@@ -5,8 +5,6 @@ A program in the sandbox has no number for a process outside it. A start script 
 filter could refuse such signals too, but would make `kill` fail with EINTR in healthy servers.
 """
 
-from __future__ import annotations
-
 import errno
 import json
 import os
@@ -19,6 +17,7 @@ from typing import NoReturn
 from planc_host.file_view.builder import FileView
 from planc_host.file_view.changes import Change
 from planc_host.file_view.withheld import WithheldChanges, restore
+from planc_host.lazy_imports import load_lazy_imports
 from planc_host.system_calls import namespaces
 from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.interfaces.sandboxes import SandboxHolder
@@ -32,6 +31,7 @@ def start(view: FileView, project: str, real: str, withheld: str | None) -> Sand
     The caller must be a subreaper, and becomes its parent. The holder exits with the caller, and
     the kernel then kills everything in its PID namespace.
     """
+    load_lazy_imports()  # The view may hide planc's files.
     with ExitStack() as stack:
         stored = []
         if withheld is not None:
@@ -46,6 +46,7 @@ def enter(holder: int) -> None:
 
     Only children enter a PID namespace, so the calling process stays to pass the exit status on.
     """
+    load_lazy_imports()  # The sandbox may hide planc's files.
     # Afterwards, /proc has no entry for this process.
     last_descriptor = max(map(int, os.listdir("/proc/self/fd")))
     namespaces.join(holder, "ipc", "pid", "mnt")

@@ -5,8 +5,6 @@ Their frames are dropped as they enter the bridge, before the switch could delay
 Healing destroys the target's sockets before it removes that rule, so their RST is lost too.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from collections import Counter

@@ -7,8 +7,6 @@ redirected in any thread. Native code (libpq, uvloop) is redirected only in the 
 executor threads (see `native_socket_redirection`), and otherwise stays outside the test network.
 """
 
-from __future__ import annotations
-
 import contextvars
 import socket
 import threading

@@ -1,7 +1,5 @@
 """Classic BPF programs, with which the kernel selects the packets that a socket receives."""
 
-from __future__ import annotations
-
 import socket
 import struct
 

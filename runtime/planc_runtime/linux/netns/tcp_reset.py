@@ -4,24 +4,20 @@ Both ends are destroyed, because the RST from one end would not cross a link tha
 The kernels of Docker Desktop and WSL 2 refuse that request, and `reset_segments` takes over.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import operator
 import socket
 import struct
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from planc_host.system_calls import namespaces
 from planc_runtime.linux.netns import reset_segments
 from planc_runtime.linux.netns.netlink import DUMP, Netlink
 from planc_runtime.linux.netns.rtnetlink import packed_address
-
-if TYPE_CHECKING:
-    from planc_runtime.linux.netns.bridge import Bridge
-    from planc_runtime.linux.netns.traffic_steering import PortLink
+lazy from planc_runtime.linux.netns.bridge import Bridge
+lazy from planc_runtime.linux.netns.traffic_steering import PortLink
 
 _INET_DIAG = 4
 _LIST, _DESTROY = 20, 21

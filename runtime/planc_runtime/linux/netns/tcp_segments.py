@@ -1,7 +1,5 @@
 """Parsing and truncation of the TCP segments in the frames of the switch."""
 
-from __future__ import annotations
-
 import socket
 import struct
 from typing import NamedTuple

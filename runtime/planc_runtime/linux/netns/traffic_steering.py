@@ -10,8 +10,6 @@ hit the drop rule. The switch gets a copy of each multicast frame and delivers i
 links, while the bridge delivers it over the others.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

@@ -5,8 +5,6 @@ It reads the steered frames on the interface of the bridge, and sends them to th
 destination. It receives link rules over a socket and exits when that socket closes.
 """
 
-from __future__ import annotations
-
 import ctypes
 import heapq
 import os

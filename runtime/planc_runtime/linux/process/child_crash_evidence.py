@@ -1,7 +1,5 @@
 """Evidence of `crash child`, for the backends that run real processes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

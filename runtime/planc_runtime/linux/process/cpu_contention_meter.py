@@ -7,8 +7,6 @@ is multiplied by the share of the used CPU time that went to anything other than
 The Docker backend runs this module in a container, with the standard library only.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Iterable, Iterator

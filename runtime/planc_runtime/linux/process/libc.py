@@ -2,8 +2,6 @@
 children.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import signal

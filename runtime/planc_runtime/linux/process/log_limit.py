@@ -4,8 +4,6 @@ The node writes directly to a plain file, and its supervisor polls the size. An 
 its beginning and its end, and a notice says how much was dropped.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 

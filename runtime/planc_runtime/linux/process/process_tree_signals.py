@@ -6,8 +6,6 @@ functions therefore signal groups and repeat until they find no new group. A nod
 session, so its groups have no other members.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

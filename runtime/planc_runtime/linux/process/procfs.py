@@ -5,8 +5,6 @@ Parents come from the stat file of every process, because many kernels are built
 site-packages, and psutil reads neither the states of threads nor the sockets of another network.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ipaddress
 import os

@@ -8,8 +8,6 @@ do. Without a listener, connections decide in the same way, and then the first p
 children.
 """
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Sequence
 

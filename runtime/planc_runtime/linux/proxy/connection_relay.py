@@ -1,7 +1,5 @@
 """Relay that forwards one TCP connection through the fault-injecting proxy in both directions."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Callable

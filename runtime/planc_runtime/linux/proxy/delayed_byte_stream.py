@@ -5,8 +5,6 @@ FIN and RST are queued with the bytes, so a partitioned peer does not learn that
 closed or died.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

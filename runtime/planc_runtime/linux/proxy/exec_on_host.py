@@ -7,8 +7,6 @@ The launcher stays alive to handle the program's calls and exits with its status
 dies, the program is killed.
 """
 
-from __future__ import annotations
-
 import os
 import select
 import signal

@@ -1,7 +1,5 @@
 """Injection and healing of link faults in the proxy, verified with probe connections."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Mapping

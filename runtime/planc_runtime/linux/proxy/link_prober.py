@@ -2,8 +2,6 @@
 effect.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

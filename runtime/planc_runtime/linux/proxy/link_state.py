@@ -5,8 +5,6 @@ It applies the combined active rule (`linux.netns.link_rule_merging`). The byte 
 connections update its counters.
 """
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from typing import Any, Protocol

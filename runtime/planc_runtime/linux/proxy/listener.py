@@ -5,8 +5,6 @@ full, so the kernel drops each SYN and a retransmission succeeds after the heal.
 the port is bound but not listening, so the kernel responds with RST.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

@@ -4,8 +4,6 @@ A connection to a closed port must be refused as it would be without the proxy. 
 accept it first and reset it later, which a health check would mistake for success.
 """
 
-from __future__ import annotations
-
 import socket
 
 _LISTEN = "0A"

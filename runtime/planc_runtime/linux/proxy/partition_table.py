@@ -4,8 +4,6 @@ A node supervisor must decide on every datagram and connection of its node, and 
 so without a request. Only the proxy server writes to it.
 """
 
-from __future__ import annotations
-
 import mmap
 import os
 

@@ -4,8 +4,6 @@ The server listens on an abstract Unix socket and accepts only the same user. It
 partition table and then responds to queries.
 """
 
-from __future__ import annotations
-
 import _thread  # importing threading would double start-up time
 import errno
 import os

@@ -6,8 +6,6 @@ the socket to the test process, closes. `inherited` is the lock of the address r
 identifies hosts by the last octet of their address and does not know their names.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

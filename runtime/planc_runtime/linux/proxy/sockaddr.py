@@ -3,8 +3,6 @@
 A dual-stack socket refers to IPv4 peers by mapped addresses, which are treated like plain ones.
 """
 
-from __future__ import annotations
-
 import socket
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ It covers code that uses Python's `socket` (asyncio, httpx, redis). Native code 
 uvloop) reaches the nodes directly, so link faults do not affect it.
 """
 
-from __future__ import annotations
-
 import contextvars
 import socket
 import threading

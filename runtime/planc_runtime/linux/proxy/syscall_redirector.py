@@ -6,8 +6,6 @@ the node's own address, so that nodes do not take each other's ports. A datagram
 node is dropped. All other calls continue unchanged.
 """
 
-from __future__ import annotations
-
 import errno
 import socket
 import struct

@@ -8,8 +8,6 @@ A build also records somewhere which outputs are up to date. If only that record
 developer's next build would keep the old outputs. So one withheld output withholds the whole build.
 """
 
-from __future__ import annotations
-
 import filecmp
 import json
 import os

@@ -4,8 +4,6 @@ Its outputs may name that copy, which is gone afterwards. All its changes of the
 therefore withheld.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections.abc import Callable

@@ -5,8 +5,6 @@ a database on this host, and also the hosted one that `.env` names. A mirror or 
 must be named, as in `PIP_INDEX_URL=http://localhost:3141/simple`.
 """
 
-from __future__ import annotations
-
 import re
 import socket
 from collections.abc import Mapping

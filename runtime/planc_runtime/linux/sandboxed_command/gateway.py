@@ -6,8 +6,6 @@ sees which address the command wanted, and a port without a listener refuses at 
 connect from this process, which stays in the host's network.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import os
 import socket

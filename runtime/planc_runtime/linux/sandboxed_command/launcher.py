@@ -3,8 +3,6 @@
 It stays outside, where it relays the command's connections and keeps the outputs of a build.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import resource

@@ -1,7 +1,5 @@
 """Decoder of an intercepted system call into the names of this host that it is about to use."""
 
-from __future__ import annotations
-
 import os
 import socket
 import sys

@@ -1,7 +1,5 @@
 """Screen of a node's system calls, which stops an evicted run before it changes a shared file."""
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """The rules by which an access is harmless, or needs the host without neighbours."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping, Sequence

@@ -5,8 +5,6 @@ do not expect that of `rename` or `mkdir`. A handler alone says little: nginx an
 timers that they never start. So a source of frequent signals must be set up as well.
 """
 
-from __future__ import annotations
-
 import signal
 from typing import Protocol
 

@@ -5,8 +5,6 @@ The connection is also a liveness signal. When it closes for any reason, the sup
 nodes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

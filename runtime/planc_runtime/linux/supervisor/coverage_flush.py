@@ -5,8 +5,6 @@ the save signal, because it would terminate any other program. A process respond
 protocol is public, for programs that `linux.coverage_snapshot` cannot save.
 """
 
-from __future__ import annotations
-
 import select
 import signal
 import socket

@@ -3,8 +3,6 @@
 A text protocol on a stream socket works across namespaces and is readable in strace.
 """
 
-from __future__ import annotations
-
 import json
 import socket
 from collections.abc import Callable

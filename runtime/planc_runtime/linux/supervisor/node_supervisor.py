@@ -12,8 +12,6 @@ The node supervisor signals process groups, because a program that forks quickly
 signals to single processes.
 """
 
-from __future__ import annotations
-
 import os
 import selectors
 import signal
@@ -22,7 +20,7 @@ import time
 from collections import deque
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING
+lazy from pathlib import Path
 
 from planc_runtime.linux.host_faults.injector import HostFaultInjector
 from planc_runtime.linux.process import libc, process_tree_signals, procfs
@@ -35,10 +33,12 @@ from planc_runtime.linux.syscalls import seccomp, syscall_sets
 from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
 lazy from planc_host.confinement import Confinement
 lazy from planc_host.system_calls import landlock
+lazy from planc_runtime.backend_support.tenancy import Tenancy
 lazy from planc_runtime.linux.confinement import policy, write_guard
-
-if TYPE_CHECKING:
-    from planc_runtime.linux.syscalls.access_observer import AccessObserver
+lazy from planc_runtime.linux.sharing.guard import SharingGuard
+lazy from planc_runtime.linux.sharing.policy import SharingPolicy
+lazy from planc_runtime.linux.sharing.signals import SignalWatch
+lazy from planc_runtime.linux.syscalls.access_observer import AccessObserver
 
 
 class NodeSupervisor:
@@ -165,8 +165,6 @@ class NodeSupervisor:
             if not holds_calls:
                 seccomp.hand_over_cpu(listener)
             if accesses := (start.get("files") or {}).get("accesses"):
-                from planc_runtime.linux.syscalls.access_observer import AccessObserver
-
                 self._accesses = AccessObserver(self._injector.broker, **accesses)
                 self._accesses.note_program(os.path.join(start["cwd"], start["argv"][0]))
         if confinement and not is_watched and landlock.is_available():
@@ -181,13 +179,6 @@ class NodeSupervisor:
         self, tenancy: Message, env: dict[str, str], others: tuple[SyscallRule, ...]
     ) -> None:
         """Keep the program from changing anything that a scenario beside this one sees."""
-        from pathlib import Path
-
-        from planc_runtime.backend_support.tenancy import Tenancy
-        from planc_runtime.linux.sharing.guard import SharingGuard
-        from planc_runtime.linux.sharing.policy import SharingPolicy
-        from planc_runtime.linux.sharing.signals import SignalWatch
-
         host = self._key.rpartition("#")[0]
         who = f"a program on {host}" if self._auxiliary else host
         own_tenancy = Tenancy(Path(tenancy["folder"]))

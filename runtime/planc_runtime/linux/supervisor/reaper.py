@@ -5,8 +5,6 @@ daemon would be left running, so one more subreaper waits above them. If any two
 killed, the third kills all remaining processes.
 """
 
-from __future__ import annotations
-
 import os
 from typing import NoReturn
 

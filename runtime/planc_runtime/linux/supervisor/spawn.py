@@ -4,8 +4,6 @@
 it costs more than everything else in this process.
 """
 
-from __future__ import annotations
-
 import os
 import resource
 import select

@@ -7,8 +7,6 @@ reused before the last process exits. With a test network, `inherited` is the ch
 `linux.netns.rpc_server`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import selectors
@@ -17,6 +15,7 @@ import socket
 import sys
 from typing import NoReturn
 
+from planc_host.lazy_imports import load_lazy_imports
 from planc_host.network_mode_variable import LOOPBACK, REDIRECT
 from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.host_faults.feature_probe import ProbeResult
@@ -26,7 +25,6 @@ from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message, Outbo
 from planc_runtime.linux.supervisor.node_supervisor import NodeSupervisor
 from planc_runtime.linux.supervisor.reaper import fork_reaper, watch
 from planc_runtime.linux.supervisor.view_watch import WatchedView
-lazy from planc_host.confinement import Confinement
 lazy from planc_host.shared_temporary_folders import Claims
 
 
@@ -71,6 +69,8 @@ class Supervisor:
         if self._server is not None:
             self._selector.register(self._server.channel, selectors.EVENT_READ, self._server)
         self._outbox.send({"event": "ready", "pid": os.getpid(), **self._probe_result._asdict()})
+        # Otherwise each node supervisor would load them for itself.
+        load_lazy_imports()
         while True:
             for key, events in self._selector.select():
                 if events & selectors.EVENT_WRITE:
@@ -123,17 +123,6 @@ class Supervisor:
             self._selector.unregister(server.channel)
 
     def _start(self, message: Message) -> None:
-        if "steps" in (message["files"] or ()):
-            # Without this, each fork would import it again.
-            import planc_runtime.linux.host_faults.io_steps.interceptor
-        if "statements" in (message["files"] or ()):
-            import planc_runtime.linux.host_faults.io_steps.statement_interceptor
-        if message.get("confinement"):
-            import planc_runtime.linux.confinement.write_guard
-
-            self._claims.add(Confinement(*message["confinement"]).claims)
-        if message.get("tenancy"):
-            import planc_runtime.linux.sharing.guard  # noqa: F401
         try:
             parent_socket, child_socket = socket.socketpair()
             pid = os.fork()

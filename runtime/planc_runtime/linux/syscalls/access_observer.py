@@ -5,8 +5,6 @@ copy of the directory can replace the command only if the report has no objectio
 the files that the command read stay as they are.
 """
 
-from __future__ import annotations
-
 import errno
 import functools
 import json

@@ -1,7 +1,5 @@
 """Access to the sockets and files of a thread that is blocked in an intercepted call."""
 
-from __future__ import annotations
-
 import ctypes
 import errno
 import os

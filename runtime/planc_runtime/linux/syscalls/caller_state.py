@@ -5,8 +5,6 @@ The thread is blocked, so what is read from /proc is what the kernel will act on
 another thread of the same process could change it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import struct

@@ -1,7 +1,5 @@
 """Translation of the paths that a process in a container uses to paths of the engine's host."""
 
-from __future__ import annotations
-
 import errno
 import os
 from collections.abc import Mapping

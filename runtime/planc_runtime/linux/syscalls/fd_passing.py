@@ -5,8 +5,6 @@ A process that has just installed a filter must pass its listener on before any 
 Python's `send_fds` uses `sendmsg`, which the filter may intercept, and that would deadlock.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import socket

@@ -1,7 +1,5 @@
 """A watch that tells which of some files any process has opened; see inotify(7)."""
 
-from __future__ import annotations
-
 import ctypes
 import errno
 import os

@@ -4,8 +4,6 @@ A process installs its filter before the exec. All descendants inherit it, and i
 A matching call blocks in the kernel until the holder of the listener continues it or fails it.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import errno

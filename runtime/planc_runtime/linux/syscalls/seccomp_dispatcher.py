@@ -5,8 +5,6 @@ which runs in the node supervisor's loop. A handler must respond to a call now o
 without a handler continues.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import select

@@ -7,8 +7,6 @@ used only for faults of disk contents. `DESCRIPTORS` and `MEMORY` are used only 
 process that act as a host use `SOCKETS`, and a `setup` command is observed through `ACCESSES`.
 """
 
-from __future__ import annotations
-
 import errno
 import platform
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Base class of the deliberate defects that planc injects, and the record of their effects."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Deliberate defects that break locks, fencing tokens, unique ids, queues and watches."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace

@@ -5,8 +5,6 @@ An empty directory would not do: a database needs the files that its setup comma
 `after ready` have created.
 """
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Sequence
 

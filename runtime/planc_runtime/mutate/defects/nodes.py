@@ -2,8 +2,6 @@
 and isolated replicas.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Collection, Hashable, Sequence

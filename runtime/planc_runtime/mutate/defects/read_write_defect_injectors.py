@@ -1,7 +1,5 @@
 """Deliberate defects that lose, repeat, reorder or hide the data that clients write."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable
 from dataclasses import replace

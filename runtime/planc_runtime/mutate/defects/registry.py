@@ -1,7 +1,5 @@
 """Registry of the deliberate defects that planc injects as negative controls."""
 
-from __future__ import annotations
-
 from planc_runtime.mutate.defects import (
     coordination_defect_injectors,
     nodes,

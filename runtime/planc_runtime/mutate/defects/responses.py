@@ -1,7 +1,5 @@
 """Deliberate defects that delay responses or replace them with errors or false successes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable

@@ -2,8 +2,6 @@
 reads.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Hashable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Deliberate defects that falsify what a plan compares: responses, rows and the status of nodes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Reference from a generated module to a service of a Compose file."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Builder functions with which generated test modules declare the container of a service."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_runtime.interfaces.container import Build, Container, Mount, Ulimit

@@ -4,8 +4,6 @@ workloads.
 Each returns an immutable entity.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 

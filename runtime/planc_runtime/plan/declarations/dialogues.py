@@ -1,7 +1,5 @@
 """Declarations of dialogues: the messages that open a WebSocket and keep it alive."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

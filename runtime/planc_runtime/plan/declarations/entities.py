@@ -1,7 +1,5 @@
 """Immutable entities that a plan declares: services, clusters, clients, workloads and others."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -4,8 +4,6 @@ Blocks are flattened into one sequence with jumps, so that a position and the va
 are all that is needed to resume a flow.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any

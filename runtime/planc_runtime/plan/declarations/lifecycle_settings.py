@@ -1,7 +1,5 @@
 """Settings that control when nodes start and restart: dependencies, jobs and restart policies."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

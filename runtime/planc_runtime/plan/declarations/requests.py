@@ -1,7 +1,5 @@
 """Request templates for client operations, readiness probes and status reads."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """Builder functions with which generated test modules declare the pods and release of a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -3,8 +3,6 @@
 Each evaluation makes the call again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
@@ -25,6 +23,8 @@ from planc_runtime.plan.expressions.truth import is_true
 from planc_runtime.plan.statements.actions import Action, Step
 from planc_runtime.plan.values.evaluation_errors import Missing, NotObserved
 from planc_runtime.plan.values.scope import Scope, response_name
+lazy from planc_runtime.plan.expressions.status_code_extraction import awaited_statuses
+lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 
 ExpectedOutcome = Literal["ok", "fails", "late", "has"]
 UNSENT_HELP = "remove that cause, or check the call's `error` if it is what you expect"
@@ -143,8 +143,6 @@ class CallCondition(AsyncExpr):
         if outcome.help and (self.wanted == "ok" or outcome.invalid_request):
             yield outcome.help
         if isinstance(self.has, Expr):
-            from planc_runtime.plan.expressions.value_diff import evidence_lines
-
             yield from evidence_lines(self.has, self._inside(scope, outcome))
 
     def _outcome(self, scope: Scope) -> CallOutcome:
@@ -211,8 +209,6 @@ def answers(call: Action, has: Any) -> Expr:
 
 def polls(call: Action, until: Any, *, every: Any = None, name: str | None = None) -> Expr:
     """Build the condition that a call succeeds with a response for which `until` holds."""
-    from planc_runtime.plan.expressions.status_code_extraction import awaited_statuses
-
     assert isinstance(call, Step)
     return CallCondition(call, "has", until, Polling(awaited_statuses(until), every, name))
 

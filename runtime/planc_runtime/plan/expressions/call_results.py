@@ -2,8 +2,6 @@
 node.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -18,6 +16,7 @@ from planc_runtime.plan.expressions.truth import is_true
 from planc_runtime.plan.values.evaluation_errors import Disagreement, Missing
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_formatting import show
+lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 
 _PER_NODE_HELP = (
     "to use the result of each node, loop over the nodes: "
@@ -113,8 +112,6 @@ class OnEachNode(Expr):
         """Yield the values of the nodes on which the condition fails, or of all nodes if none
         fails.
         """
-        from planc_runtime.plan.expressions.value_diff import evidence_lines
-
         seen: dict[str, list[str]] = {}
         failed = []
         for node in self.nodes:

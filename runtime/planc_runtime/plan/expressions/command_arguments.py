@@ -1,7 +1,5 @@
 """`{each of LIST}`, which gives a command one argument for each item."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any

@@ -6,8 +6,6 @@ returns the value or a precise error. Evaluating twice is safe because expressio
 effects.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field

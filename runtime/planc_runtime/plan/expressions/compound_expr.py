@@ -1,7 +1,5 @@
 """Expression tree nodes for string templates, logic, records, lists, ranges and function calls."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise

@@ -4,8 +4,6 @@ In the short form `all(found.name == "red")`, the first list that the condition 
 each of its items in turn.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -45,8 +43,17 @@ from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_formatting import show
 from planc_runtime.plan.values.value_range_checks import check_limit, is_lazy, size_of
 from planc_vocabulary.limits import CONSTANT_SIZE, REPEATS
+lazy from planc_runtime.plan.expressions import earlier_rounds
+lazy from planc_runtime.plan.expressions.loop_analysis import (
+    invariants,
+    named_inputs,
+    selecting_equality,
+)
+lazy from planc_runtime.plan.expressions.loop_items import loop_items
+lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
+lazy from planc_runtime.plan.values.list_index import without_unequal
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.plan.expressions.earlier_rounds import EarlierRounds
 
 _FUNCTIONS: Mapping[str, Callable[[Any], Any]] = {"all": all, "any": any, "count": sum}
@@ -91,8 +98,6 @@ class Unpacked(Expr):
     of: int
 
     def value(self, scope: Scope) -> Any:
-        from planc_runtime.plan.expressions.loop_items import loop_items
-
         whole = value_of(self.whole, scope)
         parts = loop_items(whole) if isinstance(whole, list | tuple | NodeSet) else ()
         if len(parts) != self.of:
@@ -178,10 +183,9 @@ class Comprehension(Expr):
             return evaluate(self, scope)
         if not isinstance(items, Requests):
             return of(items)
-        from planc_runtime.plan.expressions.earlier_rounds import EarlierRounds
-        from planc_runtime.plan.expressions.loop_analysis import named_inputs
-
-        rounds = earlier.setdefault((scope.strict_types, scope.responder), EarlierRounds())
+        rounds = earlier.setdefault(
+            (scope.strict_types, scope.responder), earlier_rounds.EarlierRounds()
+        )
         if (inputs := named_inputs(self)) is None or not rounds.is_valid_for(inputs):
             return of(items)
         return rounds.results(items, of, deciding)
@@ -233,8 +237,6 @@ class Comprehension(Expr):
     def _steps(
         self, scope: Scope, loops: Sequence[Loop], wanted: Any = None, *, own_readings: bool = False
     ) -> Iterator[_Round | _LeftOut | _Needed]:
-        from planc_runtime.plan.expressions.loop_items import loop_items
-
         if not loops:
             yield from (_Needed(each, scope) for each in only_expressions(self.key, self.item))
             yield _Round(scope)
@@ -276,8 +278,6 @@ class Comprehension(Expr):
 
     def _with_invariants(self, scope: Scope, depth: int) -> Scope:
         """Let the rounds of a loop share the parts that depend neither on it nor on later ones."""
-        from planc_runtime.plan.expressions.loop_analysis import invariants
-
         own: dict[int, list[Any]] = {
             id(each): [] for each in invariants(replace(self, loops=self.loops[depth:]))
         }
@@ -299,9 +299,6 @@ class Comprehension(Expr):
 
 def _selected(items: Sequence[Any], loop: Loop, condition: Any, scope: Scope) -> Sequence[Any]:
     """Leave out items for which a condition such as `order.id == payment.order` is false."""
-    from planc_runtime.plan.expressions.loop_analysis import selecting_equality
-    from planc_runtime.plan.values.list_index import without_unequal
-
     if equality := selecting_equality(loop, condition):
         with suppress(Missing):
             return without_unequal(items, equality[0], value_of(equality[1], scope))
@@ -363,8 +360,6 @@ class ForEachItem(Expr):
 
         They are those for which it is false, or with `may_hold` any for which it is true.
         """
-        from planc_runtime.plan.expressions.value_diff import evidence_lines
-
         comprehension = self._comprehension(scope)
         counts = {True: 0, False: 0}
         examples: dict[bool, list[tuple[int, Scope]]] = {True: [], False: []}

@@ -1,7 +1,5 @@
 """The results that a watched comprehension has computed for the earlier items of a growing list."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

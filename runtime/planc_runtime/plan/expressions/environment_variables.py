@@ -3,8 +3,6 @@
 A generated module holds only the name. The value is treated as a secret.
 """
 
-from __future__ import annotations
-
 import os
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ An estimate keeps how it was computed, and leaves each comparison to the judge. 
 the same verdict and the same excuses through a `let` as in its own `expect`.
 """
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -8,8 +8,6 @@ Values that must be awaited (a metric, memory usage, a user function) are fetche
 evaluation itself is synchronous.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress

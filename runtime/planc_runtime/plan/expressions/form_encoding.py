@@ -1,7 +1,5 @@
 """Encoding of records as the bodies of HTML forms, as a browser submits them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 from urllib.parse import quote_plus
@@ -10,6 +8,8 @@ from planc_runtime.plan.expressions.compound_expr import Call, Record
 from planc_runtime.plan.expressions.expr import Expr
 from planc_runtime.plan.html.page_text import FieldValue
 from planc_runtime.plan.values.value_formatting import as_text
+lazy from planc_runtime.plan.html.charsets import encoded
+lazy from planc_vocabulary.form_bodies import BOUNDARY
 
 _IN_QUOTES = str.maketrans({'"': "%22", "\r": "%0D", "\n": "%0A"})
 
@@ -47,8 +47,6 @@ def _entries(fields: Any) -> list[tuple[str, Any]]:
 
 def _as_bytes(value: Any, charset: str) -> Any:
     """Return a text whose UTF-8, with surrogate escapes, is its encoding in a charset."""
-    from planc_runtime.plan.html.charsets import encoded
-
     # A text with such escapes already stands for bytes, as one from a recording does.
     if not isinstance(value, str) or any("\udc80" <= each <= "\udcff" for each in value):
         return value
@@ -77,8 +75,6 @@ def _quoted(text: str) -> str:
 
 
 def multipart(fields: Any) -> str:
-    from planc_vocabulary.form_bodies import BOUNDARY
-
     parts = [_part(name, value) for name, value in _entries(fields)]
     if any(BOUNDARY in part for part in parts):
         raise ValueError("a field contains the boundary that separates the parts")

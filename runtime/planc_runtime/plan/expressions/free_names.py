@@ -1,7 +1,5 @@
 """Analysis of which names an expression reads, so that callers can skip preparing the others."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

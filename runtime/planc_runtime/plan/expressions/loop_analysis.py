@@ -4,8 +4,6 @@ It knows a fixed list of expression types. It assumes that any other type has a 
 time, as a random choice or a request does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The values that a `for` goes through."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Target expressions, which select nodes at the time when a statement executes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """`project`, the absolute path of the project's root, which a generated module must not contain."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar

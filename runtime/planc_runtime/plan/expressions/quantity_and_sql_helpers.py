@@ -2,26 +2,22 @@
 SQL.
 """
 
-from __future__ import annotations
-
 from typing import Any
+lazy from fractions import Fraction
 
 from planc_runtime.plan.expressions.compound_expr import text
 from planc_runtime.plan.expressions.expr import Expr, var
 from planc_vocabulary.decimals import number_from
+lazy from planc_vocabulary.units import parse_quantity
 
 
 def quantity(written: str) -> float:
     """Return the SI value of a quantity as a plain number: `quantity("80ms") == 0.08`."""
-    from planc_vocabulary.units import parse_quantity
-
     return parse_quantity(written)
 
 
 def exact_number(written: str) -> float:
     """Return a number that no literal of Python has: "1.000000000000000001" or "1/3"."""
-    from fractions import Fraction
-
     return number_from(Fraction(written))
 
 

@@ -1,7 +1,5 @@
 """The requests of a workload as a list of records, each of which exists only while it is read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from copy import copy

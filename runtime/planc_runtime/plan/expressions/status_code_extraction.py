@@ -1,7 +1,5 @@
 """Extraction of the statuses that a plan expression compares a response with."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import fields, is_dataclass
 from typing import Any

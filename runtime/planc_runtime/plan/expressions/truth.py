@@ -1,7 +1,5 @@
 """The rule for which values count as true, as false, or as no condition at all."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Set
 from typing import Any
 

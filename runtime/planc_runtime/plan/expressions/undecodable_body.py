@@ -1,7 +1,5 @@
 """Placeholder expression for an HTTP body that cannot be decoded."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -5,8 +5,6 @@ collide. Complete escapes and characters that have no special meaning at the val
 preserved, because a value may be a multi-segment path or may be encoded already.
 """
 
-from __future__ import annotations
-
 from itertools import zip_longest
 from typing import Any
 from urllib.parse import quote

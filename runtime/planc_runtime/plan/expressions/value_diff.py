@@ -4,8 +4,6 @@ Evidence truncates long values, which would otherwise hide a difference near the
 values can look alike too, if they differ in their spaces or in the encoding of an accent.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import unicodedata

@@ -1,7 +1,5 @@
 """The cells of a file of cases that keep their written text, such as `3.10` or `TRUE`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

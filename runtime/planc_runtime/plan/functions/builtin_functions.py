@@ -1,7 +1,5 @@
 """Builtin functions of the plan language."""
 
-from __future__ import annotations
-
 from base64 import b64decode, b64encode
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
@@ -10,7 +8,6 @@ from typing import Any
 
 from planc_runtime.interfaces.exact_json import parse_json
 from planc_runtime.interfaces.text_conversion import file_text
-from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.plan.expressions.compound_expr import Call, Items, Text
 from planc_runtime.plan.expressions.comprehensions import Comprehension
 from planc_runtime.plan.expressions.expr import (
@@ -34,6 +31,13 @@ from planc_runtime.plan.values.scope import COOKIE_JAR, Scope
 from planc_runtime.plan.values.value_formatting import as_text, show
 from planc_vocabulary.decimals import add, parse_decimal, plain_number, total
 from planc_vocabulary.port_selection import port_number
+lazy from planc_runtime.interfaces.unit_formatting import show_literal
+lazy from planc_runtime.plan.functions.dates import date_after
+lazy from planc_runtime.plan.html.elements import Document
+lazy from planc_runtime.plan.html.escapes import unescaped, with_crlf
+lazy from planc_runtime.plan.html.forms import field_value
+lazy from planc_runtime.plan.html.selectors import hidden_fields_at, values_at
+lazy from planc_runtime.plan.values.list_index import distinct_values
 
 
 def _per_node(of_one: Callable[[NodeView], Any], target: NodeSet) -> Any:
@@ -58,8 +62,6 @@ def _same(values: Iterable[Any]) -> bool:
 
 
 def _distinct(values: Iterable[Any]) -> list[Any] | NodeSet:
-    from planc_runtime.plan.values.list_index import distinct_values
-
     return NodeSet(values.nodes) if isinstance(values, NodeSet) else distinct_values(values)
 
 
@@ -359,8 +361,6 @@ def today(days: Any, format: Any, weekday: Any = None) -> Expr:
 
 
 def _today(_: Scope, days: Any, format: Any, weekday: Any = None) -> str:
-    from planc_runtime.plan.functions.dates import date_after
-
     return date_after(float(days), as_text(format), None if weekday is None else as_text(weekday))
 
 
@@ -435,8 +435,6 @@ def form_field(page: Any, name: Any) -> Expr:
 
 
 def _form_field(page: Any, name: Any) -> str:
-    from planc_runtime.plan.html.forms import field_value
-
     value = field_value(page, as_text(name)) if isinstance(page, str) else None
     if value is None:
         raise Missing(f"the page has no field {as_text(name)!r} that a browser would submit")
@@ -449,9 +447,6 @@ def hidden_fields(page: Any, selector: Any) -> Expr:
 
 
 def _hidden_fields(page: Any, selector: Any) -> Mapping[str, Any]:
-    from planc_runtime.plan.html.elements import Document
-    from planc_runtime.plan.html.selectors import hidden_fields_at
-
     fields = hidden_fields_at(Document(as_text(page)), as_text(selector))
     if fields is None:
         raise Missing(f"the page has no form at `{as_text(selector)}`")
@@ -464,23 +459,16 @@ def page_values(page: Any, selector: Any) -> Expr:
 
 
 def _page_values(page: Any, selector: Any) -> list[str]:
-    from planc_runtime.plan.html.elements import Document
-    from planc_runtime.plan.html.selectors import values_at
-
     return values_at(Document(as_text(page)), as_text(selector))
 
 
 def unescape(x: Any) -> Expr:
     """Decode the escapes of HTML, of scripts and of URLs."""
-    from planc_runtime.plan.html.escapes import unescaped
-
     return Call("unescape", lambda value: unescaped(as_text(value)), (x,))
 
 
 def crlf(x: Any) -> Expr:
     """End each line as a browser does when it submits a form."""
-    from planc_runtime.plan.html.escapes import with_crlf
-
     return Call("crlf", lambda value: with_crlf(as_text(value)), (x,))
 
 

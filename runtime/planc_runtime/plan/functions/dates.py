@@ -1,7 +1,5 @@
 """Dates that keep their distance from the day of a run, such as that of a booking."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta
 

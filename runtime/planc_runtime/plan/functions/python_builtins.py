@@ -3,8 +3,6 @@
 Where Python gives an iterator or a tuple, these give a list.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping
 from functools import partial
@@ -19,14 +17,14 @@ from planc_runtime.plan.values.value_formatting import as_text
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary.decimals import rounded
 from planc_vocabulary.limits import DIGITS, REPEATS, VALUE_SIZE
+lazy from planc_runtime.plan.expressions.loop_items import loop_items
+lazy from planc_vocabulary.methods import METHODS
 
 _CLASSES: Mapping[str, Any] = {"text": str, "list": list | tuple, "record": Mapping}
 _LIST_METHODS = {"count": occurrences, "index": first_position}
 
 
 def _list(values: Any) -> list[Any]:
-    from planc_runtime.plan.expressions.loop_items import loop_items
-
     if isinstance(values, Each) and values.left_out:
         # The positions of the other values would not be those of their nodes.
         raise NodeDown(f"{', '.join(values.left_out)} must be running", nodes=values.left_out)
@@ -131,8 +129,6 @@ class MethodCall(Call):
 
 
 def _call_method(name: str, owner: Any, *arguments: Any) -> Any:
-    from planc_vocabulary.methods import METHODS
-
     owner = as_text(owner) if isinstance(owner, bytes) else owner
     if owner is None:
         raise Missing(f"nothing has no method `{name}`")

@@ -3,8 +3,6 @@
 Import this module only for a text that may not be UTF-8, because it loads the standard's table.
 """
 
-from __future__ import annotations
-
 import codecs
 import re
 from collections.abc import Iterable, Iterator
@@ -13,6 +11,7 @@ from functools import cache
 import webencodings
 
 from planc_runtime.plan.html.page_text import UTF_8
+lazy from planc_runtime.plan.html.elements import Document
 
 _MARKS = {codecs.BOM_UTF8: UTF_8, codecs.BOM_UTF16_LE: "utf-16le", codecs.BOM_UTF16_BE: "utf-16be"}
 _DEFAULT = "windows-1252"
@@ -47,8 +46,6 @@ def charset_of_page(content: bytes, header: str, *, is_xml: bool) -> str:
 
 def _declarations(content: bytes, *, is_xml: bool) -> Iterator[str]:
     if not is_xml:
-        from planc_runtime.plan.html.elements import Document
-
         end = _END_OF_HEAD.search(content)
         head = content[: max(_PRESCAN, end.start() if end else 0)]
         for meta in Document(head.decode("latin-1"), scripting=False).find("meta"):

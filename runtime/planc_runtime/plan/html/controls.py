@@ -1,7 +1,5 @@
 """The state of a form's controls, as a browser has it before any script or user has acted."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from itertools import pairwise

@@ -3,8 +3,6 @@
 Import this module only where a page is read, because it loads the parser.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

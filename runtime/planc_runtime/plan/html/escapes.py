@@ -1,7 +1,5 @@
 """The escapes and the line ends of values in HTML pages."""
 
-from __future__ import annotations
-
 import html
 import re
 from urllib.parse import unquote

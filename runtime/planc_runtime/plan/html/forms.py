@@ -1,7 +1,5 @@
 """What a browser submits for the forms of an HTML page, such as a CSRF token."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

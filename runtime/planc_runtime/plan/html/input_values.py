@@ -1,7 +1,5 @@
 """The value of an `input`, after a browser has corrected the attribute for the input's type."""
 
-from __future__ import annotations
-
 import re
 from datetime import date
 from decimal import ROUND_FLOOR, Decimal

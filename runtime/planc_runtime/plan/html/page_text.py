@@ -1,7 +1,5 @@
 """The text of a page that is not UTF-8. A browser sends a form back in the page's charset."""
 
-from __future__ import annotations
-
 UTF_8 = "utf-8"
 
 

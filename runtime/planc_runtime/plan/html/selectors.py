@@ -4,8 +4,6 @@ The parser's library runs them. This module adds `:contains()`, `::attr()` and t
 controls, and spells out what CSS would need escaped, such as `[wire:key=7]`.
 """
 
-from __future__ import annotations
-
 import re
 
 from selectolax.lexbor import SelectolaxError

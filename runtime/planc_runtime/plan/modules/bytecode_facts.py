@@ -4,8 +4,6 @@ Such a module is hand-written or ejected. A fact comes from a call of the API an
 so the names of workloads and the texts of marks have no influence.
 """
 
-from __future__ import annotations
-
 import dis
 import sys
 from collections.abc import Callable, Iterator, Sequence

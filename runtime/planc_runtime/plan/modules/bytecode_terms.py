@@ -4,8 +4,6 @@ The source may have changed or be missing. Most instructions are known only by t
 depth of the stack, so that little depends on the version of Python.
 """
 
-from __future__ import annotations
-
 import dis
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

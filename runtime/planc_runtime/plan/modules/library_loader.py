@@ -1,7 +1,5 @@
 """Loader for the generated modules of plan libraries."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator, Mapping, Set

@@ -1,7 +1,5 @@
 """The check that a module has the one format version that this release runs."""
 
-from __future__ import annotations
-
 import ast
 from pathlib import Path
 

@@ -1,9 +1,7 @@
 """JSON Schema wrapper that resolves references and reports where a value violates the schema."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_formats.json_schema import BadSchema, Shape, normalize_schema
 from planc_formats.json_schema.normal_form import DEFINED
@@ -12,9 +10,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.exact_json import json_text
 from planc_runtime.plan.values.json_values import json_value
 from planc_runtime.plan.values.patterns import schema_pattern
-
-if TYPE_CHECKING:
-    from planc_runtime.plan.schemas.schema_validator import Validator
+lazy from planc_runtime.plan.schemas.schema_validator import Validator
 
 _CACHED = 64
 _schemas: dict[str, Schema] = {}
@@ -59,9 +55,6 @@ class Schema:
         return self._validator(shape).mismatches(value)
 
     def _validator(self, shape: Shape) -> Validator:
-        # The library is slow to import, and this module is loaded with every plan.
-        from planc_runtime.plan.schemas.schema_validator import Validator
-
         key = repr({keyword: value for keyword, value in shape.items() if keyword != "$defs"})
         if key not in self._validators:
             whole = {**shape, "$defs": self.top.get("$defs", {})}

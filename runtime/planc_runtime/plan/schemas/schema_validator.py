@@ -1,7 +1,5 @@
 """Adapter for the `jsonschema-rs` validator, with error messages for plan authors."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any

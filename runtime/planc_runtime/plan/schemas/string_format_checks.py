@@ -4,8 +4,6 @@ Validators differ on edge cases, such as a time without a zone. These checks rej
 validators reject, so that `values unlike` never blames a service for accepting a disputed string.
 """
 
-from __future__ import annotations
-
 import base64
 import ipaddress
 import re

@@ -4,8 +4,6 @@ An action only describes what to do. The engine executes it later, so it can be 
 timeline, chosen by `pick` or repeated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """Data types and builders for invariants across services: `appears` and `agrees with`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -9,6 +7,7 @@ from planc_runtime.plan.declarations.entities import Client, Workload
 from planc_runtime.plan.expressions.expr import Expr, Var, describe, subexpressions
 from planc_runtime.plan.statements.actions import Action, Step
 from planc_runtime.plan.statements.expectations import RunExpectation
+lazy from planc_vocabulary.multiplicities import NEVER
 
 RESULT = "result"
 """The name of the value that an operation returned."""
@@ -61,8 +60,6 @@ class Appears(RunExpectation):
 
     @property
     def never(self) -> bool:
-        from planc_vocabulary.multiplicities import NEVER
-
         return self.times == NEVER
 
     @property

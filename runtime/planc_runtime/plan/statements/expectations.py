@@ -1,7 +1,5 @@
 """Data types and builders for expectations on a whole run, such as consistency or latency."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Literal, Protocol, SupportsFloat, cast
@@ -28,6 +26,8 @@ from planc_runtime.plan.expressions.expr import (
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.measures import MEASURES_BY_LABEL
+lazy from planc_runtime.plan.expressions.sent_requests import RequestCollector
+lazy from planc_runtime.plan.schemas.schema import mismatches
 
 WORKLOADS = "workloads of the runs"
 """The hidden name under which a scope holds the workloads, with the settings of each `run`."""
@@ -96,8 +96,6 @@ class RequestsOf(Expr):
     workload: Workload
 
     def value(self, scope: Scope) -> Any:
-        from planc_runtime.plan.expressions.sent_requests import RequestCollector
-
         scope.system().require_declared_load()
         name, runs, history = self.workload.name, scope.names[WORKLOADS], scope.names["history"]
         collector = scope.names[COLLECTORS].setdefault(name, RequestCollector(name))
@@ -294,8 +292,6 @@ class MatchesSchema(Expr):
         return not self.problems(scope)
 
     def problems(self, scope: Scope) -> list[str]:
-        from planc_runtime.plan.schemas.schema import mismatches
-
         return list(mismatches(value_of(self.subject, scope), value_of(self.schema, scope)))
 
     def describe(self) -> str:

@@ -4,8 +4,6 @@ Durations are in seconds, shares are ratios from 0 to 1, sizes are in bytes, and
 per second. With `seconds=None`, a fault lasts until it is healed or its enclosing block ends.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from typing import Any

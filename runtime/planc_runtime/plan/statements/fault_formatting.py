@@ -1,16 +1,12 @@
 """Formatting of a fault as it was applied: "slow links of n1 by 80ms +/- 20ms"."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.plan.expressions.expr import Expr
 from planc_runtime.plan.expressions.node_targets import Clients
-
-if TYPE_CHECKING:
-    from planc_runtime.plan.statements.actions import Fault
+lazy from planc_runtime.plan.statements.actions import Fault
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -1,7 +1,5 @@
 """Declaration of `explore together`: the calls that may overlap, and the accepted findings."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ It evaluates only the names of nodes and clusters, because an evaluation can dra
 use up a unique number. So it may name more nodes than the line reads, but never fewer.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields, is_dataclass

@@ -1,7 +1,5 @@
 """The actions `upgrade` and `roll back`, which replace nodes with another version."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any

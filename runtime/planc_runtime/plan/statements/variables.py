@@ -4,8 +4,6 @@ A module builds all statements of a block before the first one runs. The name of
 is therefore a `Variable`, which gets its value later.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field

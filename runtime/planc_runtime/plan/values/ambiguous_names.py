@@ -1,7 +1,5 @@
 """The names that nodes of several clusters have, which a description prefixes with the cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Set
 from contextvars import ContextVar
 

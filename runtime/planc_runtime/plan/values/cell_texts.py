@@ -5,8 +5,6 @@ of a value have its shape: a string for such a cell, a list or a dictionary for 
 that holds one, and None for anything else. Code that ignores them sees plain Booleans.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

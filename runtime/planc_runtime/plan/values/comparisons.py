@@ -4,8 +4,6 @@ A comparison is true, false or invalid. It is invalid if the types alone would d
 string and a number, because its negation would then hold for every system.
 """
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import partial
@@ -18,6 +16,7 @@ from planc_runtime.plan.values.patterns import python_pattern
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.value_formatting import as_text, show
 from planc_vocabulary.decimals import plain_number
+lazy from planc_runtime.plan.values.list_index import candidates, first_candidate
 
 Comparison = Callable[[Any, Any], bool]
 _SCALARS = frozenset({str, int, float, bool})
@@ -235,8 +234,6 @@ def occurrences(items: Sequence[Any], part: Any) -> int:
 def first_position(items: Sequence[Any], part: Any) -> int:
     """Return the position of the first item that equals a value, as Python's `list.index` does."""
     if len(items) >= LONG_LIST:
-        from planc_runtime.plan.values.list_index import first_candidate
-
         return items.index(part, first_candidate(items, part))
     return items.index(part)
 
@@ -244,8 +241,6 @@ def first_position(items: Sequence[Any], part: Any) -> int:
 def _candidates(items: Collection[Any], part: Any) -> Collection[Any]:
     if len(items) < LONG_LIST:
         return items
-    from planc_runtime.plan.values.list_index import candidates
-
     return candidates(items, part)
 
 

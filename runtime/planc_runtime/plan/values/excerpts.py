@@ -1,7 +1,5 @@
 """Excerpts of requests, responses and log lines, without credentials."""
 
-from __future__ import annotations
-
 import re
 
 from planc_host.secret_variables import CREDENTIAL_IN_TEXT, is_credential

@@ -4,8 +4,6 @@ An index only narrows a search down to candidates. The operator still compares e
 index never decides what is equal.
 """
 
-from __future__ import annotations
-
 import math
 import operator
 from collections import defaultdict

@@ -3,8 +3,6 @@
 A watched condition searches the log a hundred times a second, and may read each line only once.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass

@@ -1,18 +1,14 @@
 """The node set type of plan expressions, and field lookup on nodes and other values."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 from planc_runtime.interfaces.node import NodeFiles, NodeLog, Placement
-from planc_runtime.interfaces.sql_row import Row
 from planc_runtime.plan.values.evaluation_errors import Missing, NoColumn, NodeDown, NotNodes
 from planc_vocabulary.port_selection import ADDRESS_FIELDS
-
-if TYPE_CHECKING:
-    from planc_runtime.plan.values.log_text import LogText
+lazy from planc_runtime.interfaces.sql_row import Row
+lazy from planc_runtime.plan.values.log_text import LogText
 
 
 class NodeView(Protocol):

@@ -4,8 +4,6 @@ A search blocks the event loop, so no timer can end it. The `regex` package has 
 a timeout of its own.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -15,8 +13,11 @@ from math import inf
 from time import thread_time
 from typing import Any
 
+lazy import regex
+
 from planc_runtime.errors import CannotRun
 from planc_vocabulary.limits import PATTERN_TIME
+lazy from planc_formats.json_schema.pattern_translation import invalid_pattern, translated
 
 _LEAST_SECONDS, _SECONDS_PER_CHARACTER = 0.005, 1e-7
 """What every search gets, so that one in linear time never stops."""
@@ -104,8 +105,6 @@ class Pattern:
 @lru_cache(maxsize=512)
 def python_pattern(pattern: str, *, ignore_case: bool = False, multiline: bool = False) -> Pattern:
     """Compile a pattern in the syntax of Python's `re`. Raises ValueError."""
-    import regex
-
     flags = (regex.IGNORECASE if ignore_case else 0) | (regex.MULTILINE if multiline else 0)
     try:
         # `re` defines what is valid, as it does for `planc check`.
@@ -122,10 +121,6 @@ def python_pattern(pattern: str, *, ignore_case: bool = False, multiline: bool =
 @lru_cache(maxsize=512)
 def schema_pattern(pattern: str) -> Pattern:
     """Compile the `pattern` of a JSON Schema. Raises BadSchema."""
-    import regex
-
-    from planc_formats.json_schema.pattern_translation import invalid_pattern, translated
-
     try:
         return Pattern(pattern, regex.compile(translated(pattern), regex.VERSION0))
     except (regex.error, OverflowError, RecursionError) as error:

@@ -1,15 +1,14 @@
 """Evaluation scope of expressions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Protocol
 
 from planc_runtime.plan.values.evaluation_errors import Missing
+lazy from planc_runtime.plan.values.nodeset import NodeSet
 
-if TYPE_CHECKING:
-    from planc_runtime.plan.values.nodeset import NodeSet, NodeView
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
+    from planc_runtime.plan.values.nodeset import NodeView
 
 COOKIE_JAR = "cookie jar"
 """The name under which a request's scope holds the cookies. No plan can write this name."""

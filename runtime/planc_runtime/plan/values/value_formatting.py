@@ -1,7 +1,5 @@
 """Formatting of run-time values as strings, for interpolation and for failure messages."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from decimal import Decimal
 from numbers import Number

@@ -1,7 +1,5 @@
 """Run-time checks of computed amounts against the limits that the compiler applies to literals."""
 
-from __future__ import annotations
-
 import math
 import operator
 from typing import Any

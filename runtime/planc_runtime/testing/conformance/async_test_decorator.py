@@ -1,7 +1,5 @@
 """Decorator that runs an async conformance test on the backend under test."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from functools import wraps

@@ -1,7 +1,5 @@
 """Conformance tests for the clock faults skew, jump and drift."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import cast
 

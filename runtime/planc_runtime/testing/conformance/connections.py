@@ -3,8 +3,6 @@
 The observer is a plain stream on the client's host.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -2,8 +2,6 @@
 data.
 """
 
-from __future__ import annotations
-
 from random import Random
 from typing import cast
 

@@ -3,8 +3,6 @@
 A backend may leave `Evidence.effect` as None, but the counts that it does report must be correct.
 """
 
-from __future__ import annotations
-
 from typing import cast
 
 import pytest

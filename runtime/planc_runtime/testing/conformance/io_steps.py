@@ -1,7 +1,5 @@
 """Conformance tests for tracing the I/O steps of nodes, and for holding a node at one."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 

@@ -2,8 +2,6 @@
 files.
 """
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from pathlib import Path
@@ -15,6 +13,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.testing.cluster_fixture import PORTS, READY_WITHIN, ClusterFixture
 from planc_runtime.testing.conformance.async_test_decorator import scenario
+lazy from planc_runtime.errors import PlancError
 
 _MODULE = """
 from planc_runtime.testing.echo_service import Service
@@ -271,8 +270,6 @@ class TestLife:
 
     @scenario()
     async def test_a_missing_program_raises_an_error(self, cluster: ClusterFixture) -> None:
-        from planc_runtime.errors import PlancError
-
         await cluster.create("n1")
         launch = replace(cluster.launch("n1"), entry=None, argv=("planc-no-such-program",))
         with pytest.raises(PlancError):

@@ -4,8 +4,6 @@ retransmission.
 Node n1 reaches n2 over the impaired link and n3 over a healthy one. The client reaches all nodes.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import cast
 

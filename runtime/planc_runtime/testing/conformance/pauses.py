@@ -1,7 +1,5 @@
 """Conformance tests for the pause fault: a frozen node does nothing and resumes with its state."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import cast
 

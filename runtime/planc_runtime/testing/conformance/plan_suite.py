@@ -7,8 +7,6 @@ They need the `backend` fixture, whose name must be registered as a plug-in. The
 because the rest of the suite requires only the `World` and `Node` interfaces.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

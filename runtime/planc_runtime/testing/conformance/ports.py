@@ -3,8 +3,6 @@
 The echo service has a TCP and a UDP port, so each test impairs one and compares it with the other.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 from planc_runtime.interfaces.backend import FaultHandle, HasLinks, HasPortFaults

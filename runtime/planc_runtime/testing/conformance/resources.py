@@ -1,7 +1,5 @@
 """Conformance tests for resource probes, resource limits and name resolution faults."""
 
-from __future__ import annotations
-
 from typing import cast
 
 from planc_runtime.interfaces.backend import HasNames, HasProbes, HasResources, MovesNames

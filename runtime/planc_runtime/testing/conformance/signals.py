@@ -1,7 +1,5 @@
 """Conformance tests for signals to a node's processes."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import cast
 

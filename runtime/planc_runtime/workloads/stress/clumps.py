@@ -4,8 +4,6 @@ Evenly spaced requests reach a fast service one at a time, random keys seldom me
 finds the service idle. A clump knows only whether an operation reads or changes data.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from enum import Enum, auto

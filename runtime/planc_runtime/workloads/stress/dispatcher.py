@@ -1,7 +1,5 @@
 """Dispatcher that gives the operations of clumps to idle clients, each at its time."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict, deque
 from collections.abc import Sequence

@@ -3,8 +3,6 @@
 Operations are only ever delayed, so the load never gets ahead of its declaration.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections import deque

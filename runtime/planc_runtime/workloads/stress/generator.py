@@ -1,7 +1,5 @@
 """Generator of the operations that fill the slots of clumps."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterator
 from functools import cached_property
@@ -28,6 +26,7 @@ from planc_runtime.workloads.spec import IN_TURN
 from planc_runtime.workloads.stress.clumps import CHANGES, MIXED, READS, Slot, Wanted
 from planc_runtime.workloads.unread_change_rule import UnreadChanges
 from planc_vocabulary import load_rules
+lazy from planc_runtime.workloads.session_read_rule import SessionReads
 
 _MOST_UNREAD = 4
 
@@ -147,8 +146,6 @@ class ClumpGenerator(OperationGenerator):
         moving = spec.rules if spec.moves_keys else frozenset()
         is_register = {"read", "write"} <= verbs and self._by_verb["read"].meaning.key is not None
         if load_rules.LONG_SESSIONS in moving:
-            from planc_runtime.workloads.session_read_rule import SessionReads
-
             yield SessionReads()
         if load_rules.UNREAD_CHANGES in moving and is_register:
             yield UnreadChanges(faults, self._substitute)

@@ -1,7 +1,5 @@
 """Scheduler of a stress run, in which operations become due as declared and are sent in clumps."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable, Iterator, Sequence

@@ -5,8 +5,6 @@ the old leader. Each node therefore gets a reader and a writer of its own, which
 They take their operations from the load's generator, so they use its keys and obey its rules.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Reader for `rows.txt`, which turns rows into plans and lists the clauses of the grammar."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from dataclasses import dataclass

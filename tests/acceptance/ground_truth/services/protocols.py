@@ -94,8 +94,9 @@ async def redis(service, reader):
 
 
 async def websocket(service, address, port):
-    from websockets.asyncio.server import serve
-    from websockets.exceptions import ConnectionClosed
+    # A node loads only the library of its own protocol.
+    from websockets.asyncio.server import serve  # noqa: PLC0415
+    from websockets.exceptions import ConnectionClosed  # noqa: PLC0415
 
     async def handle(socket):
         with contextlib.suppress(ConnectionClosed, *ENDED):
@@ -114,10 +115,11 @@ GRPC_STATUSES = {404: "NOT_FOUND", 409: "FAILED_PRECONDITION", 429: "RESOURCE_EX
 
 
 async def grpc(service, address, port):
-    from google.protobuf.wrappers_pb2 import StringValue
-    from grpclib.const import Cardinality, Handler, Status
-    from grpclib.exceptions import GRPCError
-    from grpclib.server import Server
+    # A node loads only the library of its own protocol.
+    from google.protobuf.wrappers_pb2 import StringValue  # noqa: PLC0415
+    from grpclib.const import Cardinality, Handler, Status  # noqa: PLC0415
+    from grpclib.exceptions import GRPCError  # noqa: PLC0415
+    from grpclib.server import Server  # noqa: PLC0415
 
     async def unary(stream):
         try:

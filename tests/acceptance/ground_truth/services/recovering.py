@@ -145,7 +145,8 @@ class Recovering(Service):
             raise ConnectionResetError
         if error.isdigit():
             return Status(int(error))
-        from protocols import GRPC_STATUSES, REDIS_ERRORS
+        # Most nodes do without it, and each simulated node imports its own copy.
+        from protocols import GRPC_STATUSES, REDIS_ERRORS  # noqa: PLC0415
 
         GRPC_STATUSES[500] = REDIS_ERRORS[500] = error
         return Status(500)

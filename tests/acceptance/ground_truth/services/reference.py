@@ -32,7 +32,8 @@ class Service:
         self.behaviour = os.environ["BEHAVIOUR"]
         self.condition = self.defect_of_any = None
         if "CONDITION" in os.environ:
-            from conditions import Condition, Defect
+            # Most nodes do without it, and each simulated node imports its own copy.
+            from conditions import Condition, Defect  # noqa: PLC0415
 
             self.condition = Condition(os.environ["CONDITION"])
             if ":" in self.behaviour:
@@ -98,7 +99,8 @@ class Service:
 
     async def run(self):
         if "PROTOCOL" in os.environ:
-            from protocols import SERVERS
+            # Most nodes do without it, and each simulated node imports its own copy.
+            from protocols import SERVERS  # noqa: PLC0415
 
             start = SERVERS[os.environ["PROTOCOL"]]
             self._other_server = await start(self, self.node.address, self.node.ports["rpc"])

@@ -1,7 +1,5 @@
 """The values of expressions and calls, in the present state of the ideal system."""
 
-from __future__ import annotations
-
 import functools
 import itertools
 import operator

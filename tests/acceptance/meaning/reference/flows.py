@@ -1,7 +1,5 @@
 """The flows of http.md: their steps, and the results of their `expect` and `within`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from planc.syntax import nodes as n

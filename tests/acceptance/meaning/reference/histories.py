@@ -3,8 +3,6 @@
 The load writes each key once and reads nothing, so the final reads decide both checks.
 """
 
-from __future__ import annotations
-
 from .ideal_system import TICK, Unspecified
 
 CATCH_UP = 2000

@@ -1,7 +1,5 @@
 """The systems of counters.plan and shop.plan, in which faults and observations take no time."""
 
-from __future__ import annotations
-
 from ..system.counter_node import Counter
 from ..system.shop_node import Shop
 

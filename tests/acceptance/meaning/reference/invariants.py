@@ -1,7 +1,5 @@
 """The results of `always`, `never` and `stays`."""
 
-from __future__ import annotations
-
 from planc.syntax import nodes as n
 
 from .expressions import decide, variables

@@ -4,8 +4,6 @@ A load sends its first request at its start, and the others evenly spaced. It ha
 because the manual does not say in which order a `mix` is drawn.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 from dataclasses import dataclass, field

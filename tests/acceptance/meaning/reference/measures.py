@@ -1,7 +1,5 @@
 """The measures of measures.md, the windows of expectations.md, and the runs that they cover."""
 
-from __future__ import annotations
-
 import itertools
 import math
 from dataclasses import dataclass

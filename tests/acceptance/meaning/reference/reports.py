@@ -1,7 +1,5 @@
 """The lines that `planc check` must report, because they may not mean what they say."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 from planc.syntax import nodes as n

@@ -3,8 +3,6 @@
 A running statement is a generator, and each `yield` lets one tick pass.
 """
 
-from __future__ import annotations
-
 import itertools
 from dataclasses import dataclass, field
 

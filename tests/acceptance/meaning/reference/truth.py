@@ -1,7 +1,5 @@
 """The page's section "Truth": comparisons and conditions."""
 
-from __future__ import annotations
-
 import json
 import operator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The cells of the matrix: a valid line in which one value is replaced."""
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The positions at which the grammar takes a value, and their occurrences in a plan."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """What computed strings mean where more than their value matters."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc.tools.diff.change import STRONGER, WEAKER

@@ -1,7 +1,5 @@
 """Any expression goes wherever a value goes, except at the places that the manual lists."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Fixtures that import the reference store and build in-memory clusters of it."""
 
-from __future__ import annotations
-
 import random
 import sys
 from collections.abc import Iterator

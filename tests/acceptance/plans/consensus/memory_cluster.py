@@ -4,8 +4,6 @@
 decides which message arrives or is lost, which node crashes, and how time advances.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests of the state machine: versions, compare-and-set and duplicate requests."""
 
-from __future__ import annotations
-
 from raft_kv.machine import SESSIONS, Machine
 
 

@@ -1,7 +1,5 @@
 """Each planted bug of the core has a schedule that fails with the bug and passes without it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -4,8 +4,6 @@
 apply different entries at one index. Each bug of the core violates one within a few examples.
 """
 
-from __future__ import annotations
-
 import random
 
 import pytest

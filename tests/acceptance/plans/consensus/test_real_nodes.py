@@ -1,7 +1,5 @@
 """Three nodes over loopback: the code of the simulator's nodes, with real sockets and files."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

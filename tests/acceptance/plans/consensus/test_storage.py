@@ -1,7 +1,5 @@
 """Tests that storage restores persisted state and detects corruption."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

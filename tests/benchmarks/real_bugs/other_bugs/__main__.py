@@ -6,8 +6,6 @@ Each case runs a pair's application on the loopback interface, first without its
 It has its own network and mount namespaces. Some cases need nft, ss or strace.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Cases in which a server loses its connections, its dependency or its workers."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Cases in which a queue loses or delays a job."""
 
-from __future__ import annotations
-
 import subprocess
 import threading
 import time

@@ -4,8 +4,6 @@ strace injects crashes and errors at system calls. A power cut is only modelled:
 store, and changes bytes that no successful sync has covered.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import tempfile

@@ -1,7 +1,5 @@
 """Processes, probes and a proxy that the cases share."""
 
-from __future__ import annotations
-
 import os
 import signal
 import socket

@@ -1,7 +1,5 @@
 """A long run shows what it is doing, and where its time went."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

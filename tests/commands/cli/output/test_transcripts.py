@@ -3,8 +3,6 @@
 `PLANC_UPDATE_GOLDEN=1` rewrites the files in `transcripts`.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Tests of the terminal output during a run and at its end."""
 
-from __future__ import annotations
-
 import re
 from io import StringIO
 from pathlib import Path

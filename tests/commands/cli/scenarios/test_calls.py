@@ -1,7 +1,5 @@
 """Tests of the calls in a plan: after `ready`, from other hosts, and their effect on verdicts."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests of a client protocol that another package provides through an entry point."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

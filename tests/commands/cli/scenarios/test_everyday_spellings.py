@@ -1,7 +1,5 @@
 """Interpolated names, ticket IDs and response fields, against a server of the standard library."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of `expect reached "name"`: a service logs a line when it reaches a rare state."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of 404, 202, 304 and a client's `absent` and `ok on`, in whole plans on the simulator."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Values that grow through `set`, and credentials that only a response reveals."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The verdicts of lines that a newcomer writes, on a healthy shop and on broken ones."""
 
-from __future__ import annotations
-
 import pytest
 
 from support.running import ran

@@ -1,7 +1,5 @@
 """Binary values travel from Redis through a plan and its history, and back into Redis."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of database and driver errors: each names the plan's line, the response and a fix."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """`play`: a table of anomalies against a database that is a file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A line waits for the restarted nodes that it uses, unless it tests their start."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

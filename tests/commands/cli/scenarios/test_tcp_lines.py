@@ -1,7 +1,5 @@
 """Plans against a server of lines: line ends, long replies, file sizes and loops of calls."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.support.running import ran

@@ -1,7 +1,5 @@
 """The stalls of own replicas in the opening, against locks, leaders and jobs with leases."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from dataclasses import replace

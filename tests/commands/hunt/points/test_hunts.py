@@ -1,7 +1,5 @@
 """Hunts at the failure points of a small stack, from a plan without faults to a finding."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

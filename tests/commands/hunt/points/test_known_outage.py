@@ -1,7 +1,5 @@
 """`xfail` excuses a scenario whose node cannot start after a fault, but no broken plan."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests of the order of the trials across subjects, workers and hunts, with runs that are faked."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Hunts for bugs between replicas: a retry of a forwarded write, and an interrupted snapshot."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests of the steps that count as an operation's points, and of the trials at them."""
 
-from __future__ import annotations
-
 from planc_runtime.hunt.load_selection import PhaseTrace, select_load_points
 from planc_runtime.hunt.point_selection import Trace, select_points
 from planc_runtime.hunt.trial_planning import plan_trials

@@ -1,7 +1,5 @@
 """Tests of how the points stage attributes failures, with runs that follow simple rules."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 from dataclasses import replace

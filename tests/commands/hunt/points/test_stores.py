@@ -1,7 +1,5 @@
 """Hunts at the points of a store whose bugs need old data, a whole load or a torn write."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A finding whose trigger names a step that a later version of the service no longer makes."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -83,9 +83,10 @@ def serve_lines(store, address, port):
 
 
 def serve_grpc(store, address, port):
-    import grpc
-    from google.protobuf.json_format import MessageToDict, ParseDict
-    from google.protobuf.struct_pb2 import Struct
+    # Only some of the tests serve gRPC.
+    import grpc  # noqa: PLC0415
+    from google.protobuf.json_format import MessageToDict, ParseDict  # noqa: PLC0415
+    from google.protobuf.struct_pb2 import Struct  # noqa: PLC0415
 
     def call(request, _context):
         fields = MessageToDict(Struct.FromString(request))

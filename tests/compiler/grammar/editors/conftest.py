@@ -1,7 +1,5 @@
 """Fixtures that compile the committed tree-sitter parser."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import shutil
@@ -22,7 +20,8 @@ def language(tmp_path_factory: pytest.TempPathFactory) -> Any:
     """The language, loaded by the tree-sitter library."""
     compiler = shutil.which("cc")
     try:
-        import tree_sitter
+        # The package is optional.
+        import tree_sitter  # noqa: PLC0415
     except ImportError:
         tree_sitter = None
     if compiler is None or tree_sitter is None:
@@ -47,7 +46,8 @@ def _capsule(function: Any) -> Any:
 
 @pytest.fixture(scope="session")
 def parse(language: Any) -> Parse:
-    import tree_sitter
+    # The package is optional.
+    import tree_sitter  # noqa: PLC0415
 
     parser = tree_sitter.Parser(language)
     return lambda text: parser.parse(text.encode()).root_node

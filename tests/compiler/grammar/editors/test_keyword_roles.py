@@ -1,7 +1,5 @@
 """Consistency of all syntax highlighters with the keywords of the grammar."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The TextMate grammar, run by VS Code's tokenizer on real plans."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """The tree-sitter grammar, which must accept every valid plan and match its corpus."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter
@@ -11,6 +9,7 @@ from typing import Any, NamedTuple
 import pytest
 from hypothesis import HealthCheck, given, settings
 from tests.support.plans import plan_texts
+lazy import tree_sitter
 
 from planc.source.load import from_text
 from planc.syntax import parse as parse_plan
@@ -110,8 +109,6 @@ def _kinds(node: Any) -> list[str]:
 
 
 def test_colours(language: Any, parse: Parse) -> None:
-    import tree_sitter
-
     query = tree_sitter.Query(language, (TREE_SITTER / "queries/highlights.scm").read_text())
     tree = parse('plan "x {n1}"\nscenario "s" {\n  covers con-a\n  at 5s crash n1 for 2s # c\n}\n')
     found = tree_sitter.QueryCursor(query).captures(tree)
@@ -160,8 +157,6 @@ scenario "s" {
     ],
 )
 def test_queries(name: str, expected: dict[str, set[str]], language: Any, parse: Parse) -> None:
-    import tree_sitter
-
     query = tree_sitter.Query(language, (TREE_SITTER / f"queries/{name}.scm").read_text())
     found = tree_sitter.QueryCursor(query).captures(parse(QUERIED))
     kinds = {capture: {node.type for node in nodes} for capture, nodes in found.items()}

@@ -1,7 +1,5 @@
 """Suggestions for the syntax of other languages, which must be enough to fix the plan."""
 
-from __future__ import annotations
-
 import tomllib
 from pathlib import Path
 

@@ -4,8 +4,6 @@
 marks a write of the client.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

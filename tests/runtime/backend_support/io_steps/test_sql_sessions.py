@@ -1,7 +1,5 @@
 """Pipelines are matched with their answers, however the bytes are split."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc_runtime.backend_support.io_steps.sql_sessions import session_for

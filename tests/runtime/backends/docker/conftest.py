@@ -1,7 +1,5 @@
 """Fixtures that open a Docker world on the local container engine."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from pathlib import Path

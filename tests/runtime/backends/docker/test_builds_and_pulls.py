@@ -1,7 +1,5 @@
 """Builds with both builders, and pulls from a registry on the engine's loopback interface."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import contextlib

@@ -1,7 +1,5 @@
 """Valid and invalid settings in the `docker` section of planc.yaml."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

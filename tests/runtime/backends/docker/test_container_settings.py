@@ -1,7 +1,5 @@
 """The settings of an image and of a container, as the program in the container sees them."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

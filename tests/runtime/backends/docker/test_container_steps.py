@@ -1,7 +1,5 @@
 """The files of a container are steps, because they survive a crash as its data directory does."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

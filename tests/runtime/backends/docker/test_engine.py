@@ -1,7 +1,5 @@
 """A missing container engine is reported with a fix before anything starts."""
 
-from __future__ import annotations
-
 import builtins
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Nodes that run from an image, with the image's own program and files."""
 
-from __future__ import annotations
-
 import asyncio
 import io
 import tarfile

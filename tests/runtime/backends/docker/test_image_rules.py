@@ -1,7 +1,5 @@
 """The rules for images that need no engine: commands, Dockerfile references and ignore files."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import Any

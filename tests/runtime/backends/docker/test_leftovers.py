@@ -1,7 +1,5 @@
 """No container or volume of a run survives it, and those of other runs are not touched."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """Container-specific behaviour of nodes: the init process, files, freezing and images."""
 
-from __future__ import annotations
-
 import os
 import sys
 import time

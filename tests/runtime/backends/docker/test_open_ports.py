@@ -1,7 +1,5 @@
 """The watcher of a starting container's ports, on a process in a network of its own."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Plans whose commands, clients, users and faults must reach the inside of a container."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

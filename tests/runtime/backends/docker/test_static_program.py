@@ -1,7 +1,5 @@
 """The generated executables run on this host, and under QEMU for the other architecture."""
 
-from __future__ import annotations
-
 import platform
 import shutil
 import subprocess

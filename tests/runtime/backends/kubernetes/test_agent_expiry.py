@@ -1,7 +1,5 @@
 """The real network agent in a namespace of its own. Real datagrams show whether its cut holds."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """The observation of init containers, sidecars, replacements and events, from scripted pods."""
 
-from __future__ import annotations
-
 import asyncio
 from datetime import UTC, datetime
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The rules of two agents together, on a model of a network with Services."""
 
-from __future__ import annotations
-
 import itertools
 import socket
 import struct

@@ -1,7 +1,5 @@
 """The mapping of pods to nodes, and the states of a release's node, from scripted watch events."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import AsyncGenerator
@@ -149,7 +147,7 @@ def test_clients_follow_a_replacement_and_never_use_a_released_address(
 def test_a_resumed_log_repeats_and_loses_no_line(cut: int, tmp_path: Path) -> None:
     lines = [b"2026-01-01T00:00:0%dZ line %d\n" % (t, n) for n, t in enumerate((1, 2, 2, 2, 3))]
 
-    async def stream(text: bytes) -> AsyncGenerator[bytes, None]:
+    async def stream(text: bytes) -> AsyncGenerator[bytes]:
         for start in range(0, len(text), 7):
             yield text[start : start + 7]
 

@@ -1,7 +1,5 @@
 """The parsing, checking and changing of a release's objects, and the command lines of images."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The choice of the Services that stand for a plan's ports, in the shapes that charts have."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc_runtime.backends.kubernetes.services import choose, service_ports

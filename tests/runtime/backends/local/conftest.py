@@ -1,7 +1,5 @@
 """Fixtures for local worlds, and helpers that find leaked processes."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import select

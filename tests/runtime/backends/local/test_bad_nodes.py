@@ -1,7 +1,5 @@
 """Misbehaving nodes under `planc run`: the messages, and the teardown of the cluster."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

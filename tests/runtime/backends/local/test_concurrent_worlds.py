@@ -16,6 +16,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.testing.cluster_fixture import ClusterFixture
+lazy from planc_runtime.errors import PlancError
 
 from .conftest import Run, Stage, line_in
 
@@ -129,8 +130,6 @@ def test_port_zero_asks_for_any(run: Run) -> None:
 
 
 def test_a_name_is_placed_once(run: Run) -> None:
-    from planc_runtime.errors import PlancError
-
     async def main(stage: Stage) -> None:
         stage.place("n1")
         with pytest.raises(PlancError, match="'n1' already"):

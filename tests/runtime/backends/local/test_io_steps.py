@@ -1,7 +1,5 @@
 """Steps of real processes that block in reads, get signals, map files or cannot be started."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from collections.abc import Awaitable, Callable

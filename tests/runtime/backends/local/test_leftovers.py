@@ -1,7 +1,5 @@
 """No node survives a SIGKILL of any planc process at any time, and other runs are not affected."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

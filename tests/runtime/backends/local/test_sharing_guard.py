@@ -8,12 +8,14 @@ import uuid
 from pathlib import Path
 
 import pytest
+lazy from tests.runtime.backends.local.conftest import line_in
 
 from planc_runtime.backend_support.file_reads import may_have_been_read, records_reads
 from planc_runtime.backend_support.tenancy import Cause, Tenancy
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import HostCommand
 from planc_runtime.linux.detection import network_mode
+lazy from planc_runtime.interfaces.fault_rules import DiskRule
 
 pytestmark = pytest.mark.process
 
@@ -178,10 +180,6 @@ def test_a_log_is_harmless_until_it_is_read(exists, execute, project, session):
 
 @pytest.mark.parametrize("run", [("fill_disk", "exhaust_files")], indirect=True)
 def test_a_fault_still_gets_the_calls_that_the_guard_has_seen(run, session):
-    from tests.runtime.backends.local.conftest import line_in
-
-    from planc_runtime.interfaces.fault_rules import DiskRule
-
     async def main(stage):
         node = await stage.shell("n1", "until ! mkdir $((i += 1)); do sleep 0.01; done; sleep 99")
         await stage.world.set_disk("n1", DiskRule(full=True))

@@ -1,7 +1,5 @@
 """The statements of real drivers are reported, and their answers held, at real databases."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

@@ -1,7 +1,5 @@
 """Test fixture for the simulator, which runs programs given as source text on simulated nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import textwrap

@@ -1,7 +1,5 @@
 """Retry loops that block a node's event loop end when their fault does."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Sockets, polls and servers that block in a node's threads, compared with Linux where possible."""
 
-from __future__ import annotations
-
 import asyncio
 import ctypes
 import errno

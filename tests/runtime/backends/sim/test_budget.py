@@ -1,7 +1,5 @@
 """Tests of the run budget: runaway nodes exceed it, and long or busy healthy runs do not."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import textwrap

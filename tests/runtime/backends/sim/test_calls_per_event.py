@@ -1,7 +1,5 @@
 """Bounds on the simulator's work, in function calls, which do not depend on the host's speed."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping
 from pathlib import Path
 from typing import Any
@@ -19,7 +17,8 @@ Exchange = Callable[[Any, float], Awaitable[Mapping[str, int]]]
 def exchanges(monkeypatch: pytest.MonkeyPatch) -> dict[str, Exchange]:
     """The programs of tests/benchmarks/simulator.py."""
     monkeypatch.syspath_prepend(Path(__file__).parents[3] / "benchmarks")
-    from exchange import nodes, tasks
+    # The package is importable only now.
+    from exchange import nodes, tasks  # noqa: PLC0415
 
     return {"queues": lambda _, seconds: tasks.exchange(seconds), "machines": nodes.exchange}
 

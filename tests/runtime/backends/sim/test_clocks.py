@@ -1,9 +1,8 @@
 """Clocks of simulated hosts."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
+import json
 import time
 from typing import Any
 
@@ -45,8 +44,6 @@ TELLING = """
 
 
 async def read_clocks(stage: Any, name: str) -> dict[str, Any]:
-    import json
-
     answer: dict[str, Any] = json.loads(await stage.ask(name, "?"))
     return answer
 

@@ -1,7 +1,5 @@
 """The code cache serves incarnations and forks, and gives each its own copy."""
 
-from __future__ import annotations
-
 import dataclasses
 import os
 from types import CodeType

@@ -1,7 +1,5 @@
 """Deliveries to subscribers count against the budget, and verdicts name the project's own line."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A seed reproduces a run of unmodified PyPI libraries in separate interpreters."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import subprocess

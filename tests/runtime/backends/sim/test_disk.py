@@ -1,7 +1,5 @@
 """The disk model: the state after a power loss, and disk faults."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from pathlib import Path

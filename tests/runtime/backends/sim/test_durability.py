@@ -1,7 +1,5 @@
 """Data loss after a failed sync, and behaviour that the disk model does not support."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sqlite3

@@ -1,7 +1,5 @@
 """The event loop: virtual time, callback order, and deadlock and livelock reports."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from typing import Any

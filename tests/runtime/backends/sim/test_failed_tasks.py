@@ -1,7 +1,5 @@
 """A node's failed background task is reported unless its exception is retrieved."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The simulator's log of messages between nodes."""
 
-from __future__ import annotations
-
 import asyncio
 from itertools import pairwise
 from pathlib import Path

@@ -2,7 +2,7 @@
 
 import sys
 import time
-from types import ModuleType
+from types import LazyImportType, ModuleType
 
 import pytest
 
@@ -33,6 +33,24 @@ def test_a_reference_is_patched_and_restored(module, name):
         assert getattr(module, name) is time.monotonic is not real
 
     assert getattr(module, name) is real
+
+
+@pytest.mark.parametrize("is_first_used_inside", [False, True])
+def test_a_lazy_import_is_patched_and_restored(is_first_used_inside, monkeypatch):
+    library, real = ModuleType("stopwatch"), time.monotonic
+    vars(library)["__file__"] = INSTALLED
+    with monkeypatch.context() as patch:
+        # The name of a module that is already loaded would be bound at once.
+        patch.delitem(sys.modules, "time")
+        exec("lazy from time import monotonic", vars(library))
+    monkeypatch.setitem(sys.modules, "stopwatch", library)
+    with install():
+        assert type(vars(library)["monotonic"]) is LazyImportType
+        assert not is_first_used_inside or library.monotonic is time.monotonic
+    assert library.monotonic is real
+
+    with install():
+        assert library.monotonic is time.monotonic is not real
 
 
 @pytest.mark.parametrize(("file", "searches"), [(INSTALLED, 0), (OWN, 1)])

@@ -1,8 +1,7 @@
 """Effects of link rules on TCP connections."""
 
-from __future__ import annotations
-
 import asyncio
+import socket
 from typing import Any
 
 import pytest
@@ -260,8 +259,6 @@ def test_a_load_host_has_an_address_of_its_own(stage: Any) -> None:
 
 
 def test_failing_names_fail_until_healed(stage: Any) -> None:
-    import socket
-
     asking = """
         import asyncio, socket
 

@@ -1,7 +1,5 @@
 """Simulated nodes: state isolation, termination and logs."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import importlib.machinery
@@ -34,11 +32,12 @@ COUNTER = """
 """
 
 
-def test_each_incarnation_has_its_own_module_state(stage: Any) -> None:
+@pytest.mark.parametrize("keyword", ["import", "lazy import"])
+def test_each_incarnation_has_its_own_module_state(stage: Any, keyword: str) -> None:
     stage.program("memory", "count = 0")
 
     async def scenario() -> list[str]:
-        entry = stage.program("counter", COUNTER)
+        entry = stage.program("counter", COUNTER.replace("import memory", f"{keyword} memory"))
         await stage.start("n1", entry=entry)
         await stage.start("n2", entry=entry)
         counts = [await stage.ask(name, "+") for name in ("n1", "n1", "n2", "n1")]
@@ -56,7 +55,8 @@ def test_the_tests_own_modules_are_neither_seen_nor_replaced(
 ) -> None:
     stage.program("memory", "count = 0")
     monkeypatch.syspath_prepend(stage.programs)
-    import memory  # type: ignore[import-not-found]
+    # The test has just written this module.
+    import memory  # type: ignore[import-not-found]  # noqa: PLC0415
 
     memory.count = 100
 
@@ -82,7 +82,8 @@ def test_installed_packages_are_each_nodes_own(stage: Any, installed: Path) -> N
     (installed / "memory").mkdir()
     (installed / "memory" / "__init__.py").write_text("from memory.cell import count")
     (installed / "memory" / "cell.py").write_text("count = 0")
-    import memory
+    # The test has just written this module.
+    import memory  # noqa: PLC0415
 
     memory.count = 100
 
@@ -107,14 +108,16 @@ def test_what_a_scenario_imports_is_the_tests_own(
 ) -> None:
     stage.program("memory", "count = 0")
     monkeypatch.syspath_prepend(stage.programs)
-    import memory
+    # The test has just written this module.
+    import memory  # noqa: PLC0415
 
     memory.count = 100
 
     async def scenario() -> tuple[str, int, str]:
         await stage.start("n1", COUNTER)
         first = await stage.ask("n1", "+")
-        import memory as known
+        # The test has just written this module.
+        import memory as known  # noqa: PLC0415
 
         return first, known.count, await stage.ask("n1", "+")
 

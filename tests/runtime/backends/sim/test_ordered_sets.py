@@ -1,14 +1,12 @@
 """Ordered sets are sets, and node modules are compiled to make them."""
 
-from __future__ import annotations
-
+import annotationlib
 import copy
 import operator
 import pickle
 from collections.abc import Callable
 from typing import Any
 
-import annotationlib
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

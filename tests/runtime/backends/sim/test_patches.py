@@ -1,7 +1,5 @@
 """The simulator's patches of the standard library, and their removal after a run."""
 
-from __future__ import annotations
-
 import asyncio
 import builtins
 import datetime
@@ -22,6 +20,7 @@ from time import monotonic
 from typing import Any
 
 import pytest
+lazy import anyio.to_thread
 
 from planc_runtime.errors import NotSupported
 
@@ -187,8 +186,6 @@ def test_polling_a_simulated_socket_reports_data_and_eof(stage: Any) -> None:
 
 
 def test_worker_threads_of_anyio_run_inline(stage: Any) -> None:
-    import anyio.to_thread
-
     async def scenario() -> int:
         threads = threading.active_count()
         result = await anyio.to_thread.run_sync(lambda: 42)

@@ -1,7 +1,5 @@
 """Random values repeat for one seed, and differ between nodes, incarnations and seeds."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import uuid

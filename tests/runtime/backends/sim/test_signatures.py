@@ -3,8 +3,6 @@
 A parameter that a new release of Python adds makes it fail.
 """
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 from asyncio import selector_events
@@ -27,7 +25,7 @@ def rejected_calls(name: str, real: Any, simulated: Any) -> Iterator[str]:
     try:
         parameters = [p for p in inspect.signature(real).parameters.values() if p.name[0] != "_"]
         signature = inspect.signature(simulated, follow_wrapped=False)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return  # Some functions in C do not declare their parameters.
     fixed = [p for p in parameters if p.kind is Parameter.POSITIONAL_ONLY or p.name == "self"]
     either = [p for p in parameters if p.kind is Parameter.POSITIONAL_OR_KEYWORD and p not in fixed]

@@ -1,7 +1,5 @@
 """Generated sequences of socket calls give the same results on the simulator and on loopback."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

@@ -1,7 +1,5 @@
 """SQLite in simulated nodes uses the node's files, locks, clock and randomness."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """TCP segmentation, and the state of sockets whose process is paused or killed."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from typing import Any

@@ -1,8 +1,7 @@
 """TCP between simulated processes, as asyncio's streams and transports see it."""
 
-from __future__ import annotations
-
 import asyncio
+import socket
 import ssl
 from typing import Any
 
@@ -245,8 +244,6 @@ def test_sockets_report_both_addresses(stage: Any) -> None:
 
 
 def test_a_server_may_be_given_a_socket(stage: Any) -> None:
-    import socket
-
     async def scenario() -> bytes:
         with socket.socket() as sock:
             sock.bind(("0.0.0.0", 8123))
@@ -258,8 +255,6 @@ def test_a_server_may_be_given_a_socket(stage: Any) -> None:
 
 
 def test_a_socket_may_be_connected_first(stage: Any) -> None:
-    import socket
-
     async def scenario() -> bytes:
         node = await stage.start("n1")
         loop = asyncio.get_running_loop()
@@ -274,8 +269,6 @@ def test_a_socket_may_be_connected_first(stage: Any) -> None:
 
 
 def test_names_resolve_to_hosts(stage: Any) -> None:
-    import socket
-
     async def scenario() -> None:
         node = stage.node("n1")
         loop = asyncio.get_running_loop()

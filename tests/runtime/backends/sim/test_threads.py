@@ -1,10 +1,9 @@
 """Threads of simulated nodes run concurrently in virtual time and can be awaited."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import sys
+import textwrap
 import threading
 from typing import Any
 
@@ -133,8 +132,6 @@ def test_other_tasks_run_while_a_thread_is_awaited(stage: Any) -> None:
     ],
 )
 def test_waits_for_threads_and_clocks_complete(stage: Any, lines: str, expected: str) -> None:
-    import textwrap
-
     log = run_and_log(stage, textwrap.dedent(lines))
     if "Exception" in expected:
         assert log.startswith(expected)

@@ -1,7 +1,5 @@
 """UDP between simulated processes."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

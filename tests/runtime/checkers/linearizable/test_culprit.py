@@ -1,7 +1,5 @@
 """Selection of the culprit of a violation, and the correctness of its explanation."""
 
-from __future__ import annotations
-
 import random
 import re
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Custom models: partitioning by key, initial states and time limits."""
 
-from __future__ import annotations
-
 import time
 from typing import Any
 

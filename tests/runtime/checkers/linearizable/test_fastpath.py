@@ -1,7 +1,5 @@
 """The fast paths, which must prove only linearizable objects and leave all others alone."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

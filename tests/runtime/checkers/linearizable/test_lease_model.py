@@ -1,7 +1,5 @@
 """The lease model, whose locks expire after their time to live."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The algorithms for queues and stacks with unique values, compared with a brute-force oracle."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Sequence
 from dataclasses import replace

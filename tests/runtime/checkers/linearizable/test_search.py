@@ -1,7 +1,5 @@
 """The general search on registers with repeated values, and its optimizations."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Any

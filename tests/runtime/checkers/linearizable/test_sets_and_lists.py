@@ -1,7 +1,5 @@
 """The set and list algorithms, compared with a brute-force oracle."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """The baseline comparison, checked against brute force and scipy, and its error rate."""
 
-from __future__ import annotations
-
 from itertools import combinations
 from math import inf
 from random import Random

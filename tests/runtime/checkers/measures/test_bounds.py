@@ -1,7 +1,5 @@
 """Bounds of measures, which must contain the true value whatever the run leaves unknown."""
 
-from __future__ import annotations
-
 import operator
 from dataclasses import replace
 from itertools import combinations_with_replacement, product

@@ -1,7 +1,5 @@
 """Recovery is not shown by an outage that a restart has ended, or by a moment of service."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf
 

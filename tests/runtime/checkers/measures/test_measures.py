@@ -1,7 +1,5 @@
 """Measures over a history, including those with too little data."""
 
-from __future__ import annotations
-
 from math import inf
 from random import Random
 from statistics import mean

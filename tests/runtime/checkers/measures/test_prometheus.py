@@ -1,7 +1,5 @@
 """Measures of Prometheus metrics, with resets, gaps, new series and windows."""
 
-from __future__ import annotations
-
 from itertools import accumulate
 from math import nan
 

@@ -1,7 +1,5 @@
 """The staleness measure, on constructed histories and compared with its definition."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The isolation checkers, compared with a brute-force oracle at every level."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """The isolation checkers, on each constructed anomaly and on serial histories."""
 
-from __future__ import annotations
-
 import random
 from array import array
 from collections.abc import Iterable
@@ -214,9 +212,12 @@ def test_a_read_after_an_own_append_orders_that_append() -> None:
 def test_snapshots_may_not_overlap_where_both_write() -> None:
     """No read shows the order of the appends to k, and neither order is valid."""
     skewed = [["r", "a", []], ["append", "b", 1]], [["r", "b", []], ["append", "a", 1]]
-    assert at_level("snapshot-isolated", *map(txn, (1, 2), skewed)).result is Result.PASSED
+    assert (
+        at_level("snapshot-isolated", *map(txn, (1, 2), skewed, strict=False)).result
+        is Result.PASSED
+    )
     writing = [[*steps, ["append", "k", n]] for n, steps in enumerate(skewed)]
-    verdict = at_level("snapshot-isolated", *map(txn, (1, 2), writing))
+    verdict = at_level("snapshot-isolated", *map(txn, (1, 2), writing, strict=False))
     assert verdict.data["anomaly"] == "no-version-order"
     assert verdict.data["also"] == "read skew"
 

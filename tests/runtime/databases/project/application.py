@@ -5,6 +5,10 @@ import json
 import socket
 import socketserver
 
+lazy from bson import json_util
+
+lazy from planc.init.learning.stores.system_stores import SystemStores
+
 CONNECTIONS = {}
 
 
@@ -15,8 +19,6 @@ def execute(session, driver, settings, statement):
         CONNECTIONS[session] = connect(**settings)
     connection = CONNECTIONS[session]
     if driver == "pymongo":
-        from bson import json_util
-
         reply = connection.shop.command(json_util.loads(statement))
         return reply.get("cursor", {}).get("firstBatch", [])
     cursor = connection.cursor()
@@ -38,8 +40,6 @@ class Handler(socketserver.StreamRequestHandler):
 
 
 def notes_of_init(nodes):
-    from planc.init.learning.stores.system_stores import SystemStores
-
     return SystemStores(nodes).notes
 
 

@@ -9,6 +9,12 @@ from pathlib import Path
 from schemas import JAR_QUERIES, JAR_WRITES, JARS, SCHEMAS
 
 from planc_runtime.databases.contents import DatabaseError
+lazy from planc.cli.main import main as planc
+lazy from planc_runtime.engine.options import Options, Test
+lazy from planc_runtime.engine.run import run_scenario
+lazy from planc_runtime.engine.usercode.dispatcher import UserCode
+lazy from planc_runtime.engine.wiring import requests
+lazy from planc_runtime.races.database_access import open_databases
 
 LOSS_IN_RESTART = "planc_runtime.databases.server_memory:loss_in_restart"
 
@@ -18,8 +24,6 @@ class System:
         self.clients = clients
 
     async def open(self):
-        from planc_runtime.races.database_access import open_databases
-
         self.databases = await open_databases(self.clients)
         return self.databases
 
@@ -205,12 +209,6 @@ async def is_named_by_init(system, phrase):
 
 
 def main(backend):
-    from planc.cli.main import main as planc
-    from planc_runtime.engine.options import Options, Test
-    from planc_runtime.engine.run import run_scenario
-    from planc_runtime.engine.usercode.dispatcher import UserCode
-    from planc_runtime.engine.wiring import requests
-
     systems, factory, call = [], requests.ClientFactory, UserCode.call
 
     def kept_factory(*parts):

@@ -1,7 +1,5 @@
 """Tests of steps: calls, requests, user functions, mocks, state machines and local clusters."""
 
-from __future__ import annotations
-
 import textwrap
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests of calls as conditions, made once or retried."""
 
-from __future__ import annotations
-
 import asyncio
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests of clients that obtain a token on demand, and again when it is rejected."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests that `route leader` follows the leader that the service's status reports."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

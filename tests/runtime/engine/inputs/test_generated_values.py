@@ -1,7 +1,5 @@
 """Tests of `for X in N values like SCHEMA`: generation, shrinking and reporting."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of value generation and validation for real-world schemas, compared with jsonschema."""
 
-from __future__ import annotations
-
 import datetime
 import enum
 import math

@@ -1,7 +1,5 @@
 """Tests that clients connect before their load starts, so that connecting is not measured."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

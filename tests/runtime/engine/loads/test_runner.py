@@ -1,7 +1,5 @@
 """Tests of loads that target some nodes, share keys, or run until a condition holds."""
 
-from __future__ import annotations
-
 from typing import Any
 
 HEAD_END = "\n\n# tiny.plan:10\n@planc.scenario"

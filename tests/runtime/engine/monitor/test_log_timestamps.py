@@ -1,7 +1,5 @@
 """Tests of log timestamps and of the merged log."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Tests of scraped metrics and of expectations on logs, on the simulator."""
 
-from __future__ import annotations
-
 import gzip
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests of the selection of samples from Prometheus pages, and of malformed pages."""
 
-from __future__ import annotations
-
 import random
 from math import inf
 from typing import Any

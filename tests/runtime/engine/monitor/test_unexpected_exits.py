@@ -1,7 +1,5 @@
 """Tests that an unexpected exit fails the scenario unless the plan caused or allows it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests that a condition is inconclusive if it depends on nodes that reported no status."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests of TLS nodes: client authentication, server trust and the removal of keys."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

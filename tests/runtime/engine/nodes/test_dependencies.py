@@ -1,7 +1,5 @@
 """Tests of the lookup of a service's programs, and of the installation hints."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -10,7 +8,6 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_host.program_lookup import install_wheels
-from planc_runtime.backend_support.launch import binary_lookup
 from planc_runtime.engine.nodes.program_lookup import check_needs, hidden_programs, program_of
 from planc_runtime.errors import NotInstalled
 
@@ -59,7 +56,9 @@ def test_a_program_on_the_path_does_not_replace_that_of_a_project_path(root: Pat
 
 def test_a_wheel_that_is_installed_wins(root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     carried = program(root / "site/server")
-    monkeypatch.setattr(binary_lookup, "in_wheel", lambda name, wheel, root: carried)
+    monkeypatch.setattr(
+        "planc_runtime.engine.nodes.program_lookup.in_wheel", lambda name, wheel, root: carried
+    )
     both = service(wheel="server-dist", package="server")
     assert program_of(both, "server", root) == str(carried)
 

@@ -1,7 +1,5 @@
 """Two clusters whose nodes have the same names are never confused."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable

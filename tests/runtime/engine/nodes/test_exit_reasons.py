@@ -1,7 +1,5 @@
 """The reason for an exit is found in the output of real programs, behind their backtraces."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

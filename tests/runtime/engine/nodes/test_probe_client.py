@@ -1,7 +1,5 @@
 """Tests of the probe client's connection reuse and reconnection."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

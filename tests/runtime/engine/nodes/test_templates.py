@@ -1,7 +1,5 @@
 """Tests that splitting a command into arguments is unaffected by the substituted values."""
 
-from __future__ import annotations
-
 import pytest
 
 import planc_runtime.api as planc

@@ -1,7 +1,5 @@
 """Tests that commands on a node share its network, names, directory, environment and files."""
 
-from __future__ import annotations
-
 import sys
 from typing import Any
 

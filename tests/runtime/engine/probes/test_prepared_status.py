@@ -1,7 +1,5 @@
 """Tests that the shortcuts of a status poll agree with the general evaluation, or decline."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests that the error for a node that never became ready gives the probe and its result."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

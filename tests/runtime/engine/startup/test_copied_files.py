@@ -1,7 +1,5 @@
 """Tests of project files that are copied into a node's directory."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

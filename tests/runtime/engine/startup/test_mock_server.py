@@ -1,7 +1,5 @@
 """Tests of mocks: templated responses, broken connections and link faults."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

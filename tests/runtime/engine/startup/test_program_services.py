@@ -1,7 +1,5 @@
 """Tests of services that are real programs: commands, files, setup, probes, exec and mocks."""
 
-from __future__ import annotations
-
 import sys
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests of running a service as another user when planc runs as root."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests that clusters start in the order of the references in their settings."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The engine adapts to the declared traits of backends and libraries, and not to their names."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Tests of `find largest`: binary search, separate measurement of trials, and one verdict."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 from typing import Any

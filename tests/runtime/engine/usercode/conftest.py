@@ -1,7 +1,5 @@
 """Fixtures for scenarios on real processes that call user code in the project."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests that user code reaches only the nodes, including through sockets that C code creates."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterator
 from typing import Any

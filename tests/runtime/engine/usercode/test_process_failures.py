@@ -1,7 +1,5 @@
 """Tests that misbehaving user code costs one scenario and is reported with its location."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Each real run starts its own Python processes, so what they import is a cost of every run."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """Tests of the files that user code saves, and of skips that it requests."""
 
-from __future__ import annotations
-
 import base64
 from typing import Any
 

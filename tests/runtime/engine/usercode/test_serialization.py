@@ -1,7 +1,5 @@
 """Tests of serialization for Python processes: data by value, and other objects by reference."""
 
-from __future__ import annotations
-
 import collections
 import datetime
 import decimal

@@ -1,7 +1,5 @@
 """A scenario's timeout holds whatever the plan's Python or a fault does."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import time

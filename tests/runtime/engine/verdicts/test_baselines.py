@@ -1,7 +1,5 @@
 """Tests of `not slower than baseline`, within one run and against stored runs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

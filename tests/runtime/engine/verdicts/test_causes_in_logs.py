@@ -1,7 +1,5 @@
 """Verdicts lead to the line of code: fatal exceptions, nearby log lines and runaway lines."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests that a failed comparison reports the first difference exactly once."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The reason that an invariant across services gives if a busy host may explain a missing row."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of measures, windows, known weaknesses, final reads and inconclusive runs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of the classification of expectations as safety, liveness, service or step."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

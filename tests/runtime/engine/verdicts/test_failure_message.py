@@ -1,7 +1,5 @@
 """Tests of failure messages, which always begin with the plan's line."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

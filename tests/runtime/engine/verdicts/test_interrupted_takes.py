@@ -1,7 +1,5 @@
 """Tests of the messages that a fault at a step of a dequeue accounts for."""
 
-from __future__ import annotations
-
 import pytest
 
 from planc_runtime.engine.judge.interrupted_takes import are_accounted_for

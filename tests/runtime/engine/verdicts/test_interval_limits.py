@@ -1,7 +1,5 @@
 """Tests of limits on measurements that are known only as an interval."""
 
-from __future__ import annotations
-
 from math import inf
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests that each load is measured from its first operation to its end."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The request that a failed measure shows is one that broke its limit."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests that delays caused by an overloaded planc are not attributed to the system."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from typing import Any

@@ -1,7 +1,5 @@
 """Every form of a failed request shows the request, the node and what the service said."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

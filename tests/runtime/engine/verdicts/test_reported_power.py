@@ -1,7 +1,5 @@
 """Tests of the power that history expectations report, and of checks without any power."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Each kind of failure names its own operation and fault, and nothing of an earlier outage."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 

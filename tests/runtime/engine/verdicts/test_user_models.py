@@ -1,7 +1,5 @@
 """Tests of user-defined models, and of final reads from each node."""
 
-from __future__ import annotations
-
 from typing import Any
 
 MODEL = """

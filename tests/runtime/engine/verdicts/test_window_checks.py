@@ -1,7 +1,5 @@
 """Tests that an expectation with a window uses only what happened inside that window."""
 
-from __future__ import annotations
-
 from typing import Any
 
 EXPECTED = {

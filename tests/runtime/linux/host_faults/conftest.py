@@ -1,7 +1,5 @@
 """Fixtures for small programs that run as nodes under host faults."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 import subprocess

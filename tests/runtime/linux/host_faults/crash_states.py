@@ -4,8 +4,6 @@ It shares nothing with the backends, which compare two versions of a file. It sp
 atomic steps, and applies every subset of the steps that no sync has covered.
 """
 
-from __future__ import annotations
-
 from itertools import product
 from random import Random
 

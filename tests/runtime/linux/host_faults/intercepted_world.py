@@ -1,7 +1,5 @@
 """Worlds whose disk faults are declared before their nodes start, which enables interception."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any

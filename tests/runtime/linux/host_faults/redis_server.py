@@ -1,7 +1,5 @@
 """A real Redis from a wheel, with an append-only file, as a node."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 from typing import Any

@@ -1,7 +1,5 @@
 """Generated file calls give the same results on sim and on Linux, and survive a power cut alike."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

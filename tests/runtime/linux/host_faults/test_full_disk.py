@@ -1,7 +1,5 @@
 """The disk-full fault on real processes refuses exactly the calls that need space."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sys

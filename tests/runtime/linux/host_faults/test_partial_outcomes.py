@@ -1,7 +1,5 @@
 """Partial outcomes leave only permitted states, and the same ones on sim and on Linux."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Power cuts of real processes leave the same data as in the simulator."""
 
-from __future__ import annotations
-
 import os
 import random
 import signal

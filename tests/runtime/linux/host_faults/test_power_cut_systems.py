@@ -1,7 +1,5 @@
 """Power cuts of real servers that sync always, never or periodically."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A power cut names what it rolls back, can be limited to some files, and respects `sync`."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A short write and a single failure look alike to a program on sim and on Linux."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from typing import Any

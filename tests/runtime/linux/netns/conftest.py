@@ -1,7 +1,5 @@
 """Fixtures for worlds in each network mode that this host allows."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The content of the hosts files after any sequence of additions and hiding."""
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections import Counter

@@ -1,7 +1,5 @@
 """An IPv6-only service: readiness, requests, load and faults all use IPv6."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

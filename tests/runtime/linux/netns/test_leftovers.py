@@ -17,6 +17,8 @@ import pytest
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.linux.process import procfs
 from planc_runtime.testing.cluster_fixture import ClusterFixture
+lazy from planc_runtime.backends.local.backend import LocalBackend
+lazy from planc_runtime.interfaces.backend import Settings
 
 from .conftest import Play
 
@@ -95,9 +97,6 @@ def wait_until(done: Callable[[], bool], what: str) -> None:
 
 @pytest.mark.nightly
 def test_worlds_come_and_go_without_a_trace(mode: str, tmp_path: Path) -> None:
-    from planc_runtime.backends.local.backend import LocalBackend
-    from planc_runtime.interfaces.backend import Settings
-
     async def main(world: Any) -> list[int]:
         scene = ClusterFixture(world)
         await scene.start("n1", "n2")

@@ -51,7 +51,7 @@ class Blocking:
         return ask_in_c(self._endpoint.address, self._endpoint.port or 0, text)
 
 
-def as_host(scene: ClusterFixture, name: str, work: Callable[[], Any]) -> "asyncio.Task[Any]":
+def as_host(scene: ClusterFixture, name: str, work: Callable[[], Any]) -> asyncio.Task[Any]:
     return asyncio.create_task(asyncio.to_thread(work), context=scene.world.host(name))
 
 

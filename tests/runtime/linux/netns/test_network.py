@@ -261,7 +261,7 @@ ROOT = Path(__file__).parents[4]
 
 
 @contextlib.contextmanager
-def a_neighbour(folder: Path, word: str, user: int | None) -> "Iterator[subprocess.Popen[str]]":
+def a_neighbour(folder: Path, word: str, user: int | None) -> Iterator[subprocess.Popen[str]]:
     """A separate run, as in a second terminal."""
     path = [str(ROOT / root) for root in ("compiler", "grammar", "runtime")]
     neighbour = subprocess.Popen(
@@ -275,7 +275,7 @@ def a_neighbour(folder: Path, word: str, user: int | None) -> "Iterator[subproce
         neighbour.communicate("\n\n", timeout=60)
 
 
-def say(neighbour: "subprocess.Popen[str]", word: str = "") -> str:
+def say(neighbour: subprocess.Popen[str], word: str = "") -> str:
     """Let a run go on to its next line."""
     assert neighbour.stdin
     assert neighbour.stdout

@@ -85,7 +85,7 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-def run_pytest(folder: Path, *options: str, typed: str = "") -> "subprocess.CompletedProcess[str]":
+def run_pytest(folder: Path, *options: str, typed: str = "") -> subprocess.CompletedProcess[str]:
     shutil.rmtree(folder / "reports", ignore_errors=True)
     command = ["-m", "pytest", "-p", "no:cacheprovider", "generated", "--planc-backend", "local"]
     env = {name: text for name, text in os.environ.items() if not name.startswith("PYTEST_")}

@@ -21,7 +21,7 @@ POWERLESS = "echo 0 > /proc/sys/user/max_user_namespaces && exec setpriv --bound
 """Run a command without user namespaces and without capabilities."""
 
 
-def _refused(*command: str) -> "subprocess.CompletedProcess[str]":
+def _refused(*command: str) -> subprocess.CompletedProcess[str]:
     if not (shutil.which("unshare") and shutil.which("setpriv")):
         pytest.skip("unshare and setpriv of util-linux make the place to try it in")
     place = ["unshare", "--user", "--map-root-user", "sh", "-c", POWERLESS, "sh"]
@@ -30,13 +30,13 @@ def _refused(*command: str) -> "subprocess.CompletedProcess[str]":
     return subprocess.run([*place, *command], capture_output=True, text=True, check=False)
 
 
-def _denied(words: str, *command: str) -> "subprocess.CompletedProcess[str]":
+def _denied(words: str, *command: str) -> subprocess.CompletedProcess[str]:
     """Run a command where some system calls fail; see tests/support/denied.py."""
     place = [sys.executable, denied.__file__, words]
     return subprocess.run([*place, *command], capture_output=True, text=True, check=False)
 
 
-def _examined(done: "subprocess.CompletedProcess[str]") -> dict[str, Any]:
+def _examined(done: subprocess.CompletedProcess[str]) -> dict[str, Any]:
     assert done.stderr == ""
     found: dict[str, Any] = json.loads(done.stdout)
     return found

@@ -1,7 +1,5 @@
 """The wait of nodes for a CPU counts only as far as other work caused it."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

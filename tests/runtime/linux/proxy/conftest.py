@@ -1,7 +1,5 @@
 """Fixtures for worlds in the network mode `redirect`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from pathlib import Path

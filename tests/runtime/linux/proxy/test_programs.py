@@ -1,7 +1,5 @@
 """The mode `redirect` as programs see it: separate ports, peer addresses and realistic errors."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

@@ -1,7 +1,5 @@
 """Unit tests of the proxy: listeners that accept, drop or refuse, and streams that wait."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

@@ -1,7 +1,5 @@
 """Parsing and rewriting of sockaddr structures."""
 
-from __future__ import annotations
-
 import socket
 import struct
 

@@ -1,7 +1,5 @@
 """Line ranges of the functions in a Python or Go source file. The file is parsed, never run."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Detection and ranking of the functions and files that no scenario executed."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Each direction has a connection of its own, because a TLS socket cannot be read 
 threads at once. The threads block, because asyncio cannot use the SDK's named pipes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import threading

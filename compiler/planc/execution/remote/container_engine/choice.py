@@ -1,7 +1,5 @@
 """The decision whether a command needs a runner on a container engine."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from contextlib import closing
 

@@ -4,12 +4,12 @@ The API does not tell where the engine's socket is on its own host, so the usual
 until the runner finds itself through one.
 """
 
-from __future__ import annotations
-
 import asyncio
 import uuid
 from contextlib import suppress
 from typing import Any
+
+lazy from docker.errors import APIError, DockerException
 
 from planc.execution.remote.connection import CLOSE_SECONDS, READY_SECONDS, Connection
 from planc.execution.remote.container_engine.attachment import Attachment
@@ -42,8 +42,6 @@ class ContainerConnection(Connection):
         self._attachment: Attachment | None = None
 
     async def open(self) -> None:
-        from docker.errors import DockerException
-
         refusals = []
         for socket in self._engine.own_sockets() if self._privileges.needs_socket else [""]:
             self._name = f"planc-runner-{uuid.uuid4().hex[:12]}"
@@ -119,8 +117,6 @@ class ContainerConnection(Connection):
 
     def _remove(self) -> list[str]:
         """Remove the runner, and what it could not remove because it was killed."""
-        from docker.errors import APIError, DockerException
-
         with suppress(DockerException, OSError):
             if self.is_ready and self.problems is None:
                 # It may still be stopping its sessions, which would create further containers.

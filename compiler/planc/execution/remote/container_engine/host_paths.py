@@ -4,8 +4,6 @@ Every file keeps its absolute path, below one folder. A relative path between tw
 `../shared` in a Compose file, therefore means the same on both sides.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import PurePath, PurePosixPath
 

@@ -3,8 +3,6 @@
 It reads their syntax, so that none of the plan's code runs here.
 """
 
-from __future__ import annotations
-
 import ast
 import os
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """What a runner container may do on the engine, which depends on the backends that it runs."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Any

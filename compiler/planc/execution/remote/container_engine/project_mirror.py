@@ -2,8 +2,6 @@
 build from, wherever that is.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import stat

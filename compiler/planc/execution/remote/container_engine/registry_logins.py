@@ -1,14 +1,16 @@
 """The part of the user's Docker configuration that a runner needs for pulls and builds."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterable
 from contextlib import suppress
 from typing import Any
 
+lazy from docker.auth import convert_to_hostname, load_config
+lazy from docker.errors import DockerException
+
 from planc_runtime.container_engine.address import read_config
 from planc_runtime.remote.protocol import WORK
+lazy from planc_runtime.container_engine.logins import Logins, environment_logins
 
 DOCKER_CONFIG = WORK / "docker"
 _HUB = "https://index.docker.io/v1/"
@@ -23,10 +25,6 @@ class RegistryLogins:
 
     def config_for(self, texts: Iterable[str]) -> dict[str, Any]:
         """Return a config.json for Docker Hub, and for the registries that texts have named."""
-        from docker.auth import convert_to_hostname
-
-        from planc_runtime.container_engine.logins import environment_logins
-
         config, text = self._config, "\n".join(texts)
         stored = (*(config.get("auths") or ()), *(config.get("credHelpers") or ()))
         for registry in {*stored, *environment_logins()}:
@@ -37,11 +35,6 @@ class RegistryLogins:
         return {"auths": logins, "proxies": config.get("proxies") or {}}
 
     def _read(self, registry: str) -> dict[str, str] | None:
-        from docker.auth import load_config
-        from docker.errors import DockerException
-
-        from planc_runtime.container_engine.logins import Logins
-
         # A pull that needs the login then says how to log in.
         with suppress(DockerException, OSError, RuntimeError, ValueError):
             logins = Logins(load_config(config_dict=dict(self._config)))

@@ -1,10 +1,10 @@
 """The runner of the backends that this host cannot run itself, which is a container."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable, Collection, Iterator, Sequence
 from contextlib import asynccontextmanager, closing, contextmanager
 from pathlib import Path
+
+lazy from docker.errors import DockerException
 
 from planc.config import Config
 from planc.errors import UsageError
@@ -34,8 +34,6 @@ def runner_container(
 
     `arguments` are the options that a replay command needs.
     """
-    from docker.errors import DockerException
-
     privileges, root = Privileges(backends), root.absolute()
     log(f"running in a container on {engine.name} at {engine.address.url}, with {privileges}")
     with as_usage_error():

@@ -1,7 +1,5 @@
 """The paths and the environment of a session in a runner container."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys

@@ -3,8 +3,6 @@
 If a worker dies, Dask runs its task again on another worker.
 """
 
-from __future__ import annotations
-
 import atexit
 import hashlib
 import io

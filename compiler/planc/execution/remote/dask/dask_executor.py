@@ -1,7 +1,5 @@
 """The executor for `planc run --dask`, which runs each plan on a worker and merges the results."""
 
-from __future__ import annotations
-
 import json
 import os
 import queue

@@ -1,7 +1,5 @@
 """Clean-up after a run whose command and runner pod were both lost."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from dataclasses import replace

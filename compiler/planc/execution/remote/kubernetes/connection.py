@@ -1,7 +1,5 @@
 """The connection to the runner pod, from the creation of the pod to the clean-up."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress

@@ -4,8 +4,6 @@ Permissions are checked with access reviews. Requests are sent with `dryRun=All`
 through validation and admission without being stored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from functools import partial

@@ -1,7 +1,5 @@
 """The objects that a run creates for its runner pod, and the Role that users need."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """What the selected scenarios do in a cluster: the pods that they use and their faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The checks before a run changes anything: the namespace's opt-in, and the permissions."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """Selection of the project's files for the runner pod."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Creation of a run's namespace, Lease, service account and runner pod."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The objects of a cluster's release, rendered on this host before the runner pod exists."""
 
-from __future__ import annotations
-
 import shutil
 from functools import partial
 

@@ -4,8 +4,6 @@ The runner creates the objects of a release, so it needs the user's permissions 
 run and the dry run both use this review, so that they agree.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The runner of the backend `kubernetes`, which is a pod."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractContextManager, asynccontextmanager
 

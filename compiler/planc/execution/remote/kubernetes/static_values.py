@@ -1,7 +1,5 @@
 """Evaluation of the names and chart values of a cluster without running the plan."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc import model as m

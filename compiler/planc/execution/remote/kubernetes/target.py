@@ -1,7 +1,5 @@
 """The cluster, namespace and opt-ins of a run. Only the command line sets them."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, field

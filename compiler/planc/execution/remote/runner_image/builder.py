@@ -1,7 +1,5 @@
 """Writer of the image as an archive in the format of `docker save`."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import json

@@ -4,8 +4,6 @@ planc and the packages in pure Python are copied from this installation. Package
 are downloaded on the engine, in the versions that are installed here.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

@@ -1,7 +1,5 @@
 """One layer of an image: a list of files, written as a tar archive and cached by that list."""
 
-from __future__ import annotations
-
 import hashlib
 import importlib.util
 import io

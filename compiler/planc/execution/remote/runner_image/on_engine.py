@@ -3,8 +3,6 @@
 The tag is a digest of the base images, the Dockerfile and the copied files.
 """
 
-from __future__ import annotations
-
 import hashlib
 import io
 import json
@@ -18,6 +16,8 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
+
+lazy from docker.errors import APIError, DockerException, NotFound
 
 from planc.errors import UsageError
 from planc.execution.remote.runner_image.contents import PYTHON, contents
@@ -72,14 +72,10 @@ class RunnerImage:
         return name
 
     def _find(self, name: str) -> Any:
-        from docker.errors import NotFound
-
         with suppress(NotFound):
             return self._api.inspect_image(name)
 
     def _pull(self, name: str) -> None:
-        from docker.errors import DockerException
-
         self._log(f"pulling {name} for the runner")
         for message in self._api.pull(self._engine.full_name(name), stream=True, decode=True):
             if problem := stream_error(message):
@@ -87,8 +83,6 @@ class RunnerImage:
 
     def _base(self) -> str:
         """Return the id of the base image."""
-        from docker.errors import DockerException
-
         name = base_image()
         try:
             if not self._find(name):
@@ -109,8 +103,6 @@ class RunnerImage:
         return f"{name}\n# {image['Id']}"
 
     def _pull_client(self, name: str) -> str | None:
-        from docker.errors import DockerException
-
         try:
             self._pull(name)
         except DockerException as error:
@@ -156,8 +148,6 @@ class RunnerImage:
         self._log(f"built {name} ({time.monotonic() - began:.1f} s)")
 
     def _remove_old_images(self, new: str) -> None:
-        from docker.errors import APIError
-
         images = sorted(self._api.images(REPOSITORY), key=lambda each: -each["Created"])
         for tag in (tag for each in images[_IMAGES_KEPT:] for tag in each["RepoTags"] or ()):
             if f"{REPOSITORY}:" in tag and not tag.endswith(new):

@@ -1,7 +1,5 @@
 """Selection of the installed Python packages that go into the image, and of their files."""
 
-from __future__ import annotations
-
 import importlib.util
 import json
 from collections.abc import Iterable, Iterator

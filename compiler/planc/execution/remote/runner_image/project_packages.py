@@ -1,7 +1,5 @@
 """Choice of the installed packages that a project's plans and Python code may need in a runner."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Iterable

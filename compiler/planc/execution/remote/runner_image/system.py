@@ -1,7 +1,5 @@
 """The lowest layer of the image: Python, other programs and the libraries that they load."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -5,8 +5,6 @@ other digits, such as a date, `captures` extracts the number. For k equal cells,
 `having count(*) = k`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Sequence
 

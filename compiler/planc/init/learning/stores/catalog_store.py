@@ -1,7 +1,5 @@
 """A database whose tables and rows come from the runtime, as those of `explore together` do."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Callable, Collection, Mapping
 

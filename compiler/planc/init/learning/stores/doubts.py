@@ -1,7 +1,5 @@
 """The reasons for which no check reads a place that has a write's text."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 

@@ -1,7 +1,5 @@
 """The comparison of snapshots that finds what all replays of one write have in common."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 

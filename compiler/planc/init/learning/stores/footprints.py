@@ -1,7 +1,5 @@
 """What the search in the databases takes and returns."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Printer of a selection as a call of the library `stores`, for MongoDB and Redis."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

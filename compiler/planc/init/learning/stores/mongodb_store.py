@@ -1,7 +1,5 @@
 """The databases of a MongoDB server."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from contextlib import closing
 from functools import partial

@@ -1,7 +1,5 @@
 """The databases of a MySQL or MariaDB server."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from functools import partial
 

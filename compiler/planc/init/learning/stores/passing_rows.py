@@ -5,8 +5,6 @@ They cannot show whether a repeated job may add a further row twice, as it may i
 not in `payments`. Only there does a name count.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from enum import IntEnum, auto

@@ -1,7 +1,5 @@
 """The databases of a PostgreSQL server."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Collection, Mapping
 from functools import partial

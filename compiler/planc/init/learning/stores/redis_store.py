@@ -1,7 +1,5 @@
 """The databases of a Redis or Valkey server. The keys that differ only in an id form a table."""
 
-from __future__ import annotations
-
 import re
 from contextlib import closing, suppress
 

@@ -4,8 +4,6 @@ It is a status, a flag, or a value that is no longer null. A status also counts 
 such as `done`. Counts of attempts and columns such as `updated_at` do not count.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """A query in a form that every database can print, and that can be evaluated on a snapshot."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Any

@@ -3,8 +3,6 @@
 A link is a foreign key, an equal long id, or a column such as `order_id`.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Printer of a selection as the SQL of a plan, in the dialect of each product."""
 
-from __future__ import annotations
-
 import re
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Sequence

@@ -1,7 +1,5 @@
 """What the search for footprints needs to know of an SQL database beyond its rows."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping

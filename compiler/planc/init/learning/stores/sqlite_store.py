@@ -1,7 +1,5 @@
 """An SQLite file of a node. It is read from a copy, as the plan will read it."""
 
-from __future__ import annotations
-
 import os
 from collections import defaultdict
 from collections.abc import Collection, Mapping

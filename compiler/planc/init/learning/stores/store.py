@@ -1,7 +1,5 @@
 """What the search for footprints needs from one database."""
 
-from __future__ import annotations
-
 import itertools
 from abc import ABC, abstractmethod
 

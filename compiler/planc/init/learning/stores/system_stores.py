@@ -1,7 +1,5 @@
 """The databases of a running system, as the learner of `planc init` uses them."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Mapping, Sequence
 from importlib import import_module

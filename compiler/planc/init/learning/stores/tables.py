@@ -1,7 +1,5 @@
 """One form for the contents of all databases. A collection or a family of keys is a table too."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field

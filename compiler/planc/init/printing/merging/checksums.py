@@ -3,8 +3,6 @@
 It is committed, so that a fresh clone can tell a user's edit from a change of the application.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections import Counter
 from collections.abc import Callable, Container, Iterable

@@ -1,7 +1,5 @@
 """The shares of new operations in a `mix` that the user has edited."""
 
-from __future__ import annotations
-
 from planc.init.printing.merging.plan_index import OperationName, PlanIndex
 from planc.init.printing.merging.plan_items import Author, Item, NotMerged, all_of
 from planc.syntax import nodes as n

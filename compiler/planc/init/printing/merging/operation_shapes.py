@@ -1,7 +1,5 @@
 """What makes two operations the same write, and what one may have to take from the other."""
 
-from __future__ import annotations
-
 import re
 from urllib.parse import parse_qsl
 

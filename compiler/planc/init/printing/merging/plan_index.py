@@ -1,7 +1,5 @@
 """The files of a learned plan, with the look-ups that a merge needs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 

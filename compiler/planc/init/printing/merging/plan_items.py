@@ -1,7 +1,5 @@
 """The text of a plan as a tree of lines and blocks, which prints back unchanged."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field

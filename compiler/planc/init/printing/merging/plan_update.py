@@ -4,8 +4,6 @@ The new plan gives the lines. An edited line stays in place of its counterpart, 
 where it is, and a deleted one stays away. What this rule cannot do safely raises NotMerged.
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Mapping, Sequence
 

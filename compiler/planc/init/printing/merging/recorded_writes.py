@@ -1,7 +1,5 @@
 """The writes of a plan as a new recording has them, perhaps with another route, name or text."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
 

@@ -3,8 +3,6 @@
 The `.sum` files of all releases have digests of these texts, so they must not change.
 """
 
-from __future__ import annotations
-
 import itertools
 
 from planc.init.printing.check_printer import REDELIVERY

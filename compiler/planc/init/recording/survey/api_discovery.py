@@ -1,7 +1,5 @@
 """Search of a project's files for entry points: published ports, and OpenAPI descriptions."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Sequence

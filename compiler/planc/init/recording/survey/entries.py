@@ -1,7 +1,5 @@
 """The ports through which traffic enters a stack, with what the survey has found at each."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from planc.init.recording.exchanges import EntryPoint, Exchange

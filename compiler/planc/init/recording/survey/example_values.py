@@ -4,8 +4,6 @@ The document's own examples come first. Every candidate is validated, because ex
 documents are often wrong.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence

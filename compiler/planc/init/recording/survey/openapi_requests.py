@@ -1,7 +1,5 @@
 """Converter from the operations of an OpenAPI 3 or Swagger 2 document to example requests."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping

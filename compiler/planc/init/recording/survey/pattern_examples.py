@@ -1,7 +1,5 @@
 """Generator of short strings that are likely to match a regular expression."""
 
-from __future__ import annotations
-
 import re
 import string
 import warnings

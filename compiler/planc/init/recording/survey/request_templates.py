@@ -4,8 +4,6 @@ A template is text or JSON with marks from Unicode's private use area. The surve
 values, and the printer with expressions.
 """
 
-from __future__ import annotations
-
 import copy
 import itertools
 import json

@@ -1,7 +1,5 @@
 """The wait until the entry points of a stack that has just started answer requests."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 

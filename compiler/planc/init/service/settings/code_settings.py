@@ -1,7 +1,5 @@
 """The variables that source code reads, and the connections that it has built in."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 The file is read as written, because the Compose reader would fill in the values of `.env`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Connection strings in their usual forms, and their rewriting for another server."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 from enum import Enum, auto

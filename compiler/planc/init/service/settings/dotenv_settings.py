@@ -1,7 +1,5 @@
 """The variables in a project's dotenv files, and the choice of the file that the plan reads."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Sequence

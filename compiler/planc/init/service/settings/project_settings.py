@@ -1,7 +1,5 @@
 """All that a project's files say about its variables and its databases."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from functools import cached_property

@@ -1,7 +1,5 @@
 """A variable that a project's files mention."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field, replace
 from enum import IntEnum, auto

@@ -1,7 +1,5 @@
 """The variables that Spring's `application.properties` and `application.yml` stand for."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """What the name of a variable says: `DB_HOST` is the host of some database."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from enum import Enum

@@ -1,7 +1,5 @@
 """Tolerant reading of YAML, with the limits of the Compose reader on nesting and aliases."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_formats.compose.problems import ComposeError

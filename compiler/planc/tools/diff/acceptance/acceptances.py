@@ -5,8 +5,6 @@ weaker`, it counts only on the branch that adds it. One line can join the digest
 changes, as in `change-3fa9c2d1e0-77b01c5e92`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import count
 

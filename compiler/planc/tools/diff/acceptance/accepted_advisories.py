@@ -4,8 +4,6 @@ It compares what applies to each scenario. A line that only moves is therefore n
 `use` of a library with such a line is one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -6,8 +6,6 @@ applies only to the change that adds it. An entry that existed before accepts no
 reported if it would otherwise have applied.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 

@@ -3,8 +3,6 @@
 The effect of such a change is unknown without running the code, so it is always *different*.
 """
 
-from __future__ import annotations
-
 import posixpath
 import shlex
 from collections.abc import Iterator, Mapping

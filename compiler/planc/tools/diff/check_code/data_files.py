@@ -1,7 +1,5 @@
 """Search for the files that Python code may read, by the strings that it contains."""
 
-from __future__ import annotations
-
 import ast
 import fnmatch
 import posixpath

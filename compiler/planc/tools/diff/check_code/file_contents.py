@@ -1,7 +1,5 @@
 """Digests of the files that checks read, without the layout and the comments of known formats."""
 
-from __future__ import annotations
-
 import json
 import posixpath
 import re

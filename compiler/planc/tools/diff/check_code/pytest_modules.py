@@ -1,7 +1,5 @@
 """What pytest finds in a test module or a conftest.py without any code naming it."""
 
-from __future__ import annotations
-
 import ast
 import copy
 import re

@@ -1,7 +1,5 @@
 """The settings of pytest that can select, skip or repeat tests."""
 
-from __future__ import annotations
-
 import configparser
 import re
 import shlex

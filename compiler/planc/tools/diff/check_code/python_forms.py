@@ -1,7 +1,5 @@
 """Canonical forms of Python statements, without comments, type hints and the names of variables."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Mapping
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """The top level of Python modules: what each statement defines, and which ones have effects."""
 
-from __future__ import annotations
-
 import ast
 import posixpath
 import sys

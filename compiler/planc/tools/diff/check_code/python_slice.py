@@ -4,8 +4,6 @@ Definitions are numbered in the order in which they are reached, so renaming a h
 to another module leaves the slice as it is. A constant counts as its literal.
 """
 
-from __future__ import annotations
-
 import ast
 import posixpath
 from collections import deque

@@ -1,7 +1,5 @@
 """Collection of everything that one reference of a plan runs and reads in one revision."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence

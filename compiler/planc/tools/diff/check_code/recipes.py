@@ -1,7 +1,5 @@
 """The commands behind `npm test` and `make check`, which a file of the project defines."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """The places where a plan names code or data of its checks, as opposed to that of its services."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Callable, Iterator
 from enum import Enum, auto

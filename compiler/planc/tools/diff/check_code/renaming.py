@@ -3,8 +3,6 @@
 The previous revision is rewritten with the current names, so that no comparison knows of renaming.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

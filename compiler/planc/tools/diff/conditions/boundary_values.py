@@ -5,8 +5,6 @@ All values between two consecutive constants behave alike, so one of them repres
 `regex_samples` provides the strings.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -7,8 +7,6 @@ between each pair of them. Both conditions are evaluated for all of these values
 only one of them accepts show which one is stricter.
 """
 
-from __future__ import annotations
-
 import math
 import operator
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence

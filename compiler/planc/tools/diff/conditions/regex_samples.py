@@ -6,8 +6,6 @@ difference, but its absence does not prove equivalence. A pattern that could bac
 short string is not evaluated.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from importlib import import_module

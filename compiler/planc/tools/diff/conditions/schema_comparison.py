@@ -5,8 +5,6 @@ The keywords are those that plans can use (docs/reference/expressions.md). A sch
 keywords, a type name, or a record of required properties.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any

@@ -6,8 +6,6 @@ is reported as *different*, with the reason, if the scenario has an expectation 
 make easier. The opposite edit remains *weaker*, so that the gate does not miss it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 from planc import model as m

@@ -4,8 +4,6 @@ The comparison functions take canonical forms. They return the verdict of changi
 the second, or None if the forms are equal. Swapping the arguments mirrors the verdict.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from typing import Any

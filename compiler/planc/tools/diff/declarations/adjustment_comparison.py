@@ -4,8 +4,6 @@ An adjustment has the identity of its original, so the statements that use it ar
 sets is compared here, with the other revision's adjustment or else with the original.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 
 from planc import model as m

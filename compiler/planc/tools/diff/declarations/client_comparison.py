@@ -2,8 +2,6 @@
 count as failures.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import get_args
 

@@ -3,8 +3,6 @@
 It compares the text of the files and not the interpolated values, which may be secret.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

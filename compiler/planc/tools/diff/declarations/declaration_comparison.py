@@ -2,8 +2,6 @@
 client.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from itertools import zip_longest
 from math import inf

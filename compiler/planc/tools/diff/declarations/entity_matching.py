@@ -4,8 +4,6 @@ Entities are matched by location and name, then by name alone, then by equal mea
 similarity. Each step considers only the entities that earlier steps left unmatched.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from itertools import count

@@ -1,7 +1,5 @@
 """Comparison of two versions of a flow, step by step."""
 
-from __future__ import annotations
-
 from itertools import zip_longest
 from typing import NamedTuple
 

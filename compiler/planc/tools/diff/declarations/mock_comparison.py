@@ -5,8 +5,6 @@ A mock that fails less often or responds sooner is weaker, because some system p
 did not pass before. Any other change is *different*.
 """
 
-from __future__ import annotations
-
 from itertools import combinations
 
 from planc import model as m

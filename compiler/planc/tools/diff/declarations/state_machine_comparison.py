@@ -5,8 +5,6 @@ A new transition has two effects. It must now work, which is stronger. It also n
 refused, which is weaker if a scenario expects every illegal transition to be refused.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.tools.diff.change import DIFFERENT, STRONGER, WEAKER
 from planc.tools.diff.change_collector import Differ

@@ -2,8 +2,6 @@
 likely to find more or fewer defects.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from math import inf
 from typing import Any

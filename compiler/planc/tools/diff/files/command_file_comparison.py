@@ -4,8 +4,6 @@ A file in the plans' folder is part of the test, and so is a setting. Any other 
 *code*. The contents that more precise comparisons have seen are left to them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ a folder that another word names. The files that it names are searched in the sa
 plans' folder, the end of a path is enough, even without its extension.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections import deque

@@ -6,8 +6,6 @@ profile less often. The `weaker:` section of planc.yaml accepts such a change wi
 entry applies only to the change that adds it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any

@@ -3,8 +3,6 @@
 coverage.py's own reader needs files on disk, and substitutes variables that may be secret.
 """
 
-from __future__ import annotations
-
 import configparser
 import posixpath
 import re

@@ -1,7 +1,5 @@
 """The files of one revision, with the searches that find what a check reads."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import stat

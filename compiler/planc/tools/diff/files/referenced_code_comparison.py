@@ -4,8 +4,6 @@ A program outside the plans' folder has the label *code*. Any other file is *dif
 can weaken a test.
 """
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterator, Mapping
 

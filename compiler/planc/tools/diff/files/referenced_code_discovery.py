@@ -5,8 +5,6 @@ The code is parsed and never run. Two versions of a Python file are equal if the
 comments and formatting.
 """
 
-from __future__ import annotations
-
 import ast
 import os
 import posixpath

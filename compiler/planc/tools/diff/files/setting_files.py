@@ -1,13 +1,12 @@
 """The files that configure a service, as opposed to those that are its program."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 
 from planc.tools.diff.check_code.file_contents import SHELL, content_digest
 from planc.tools.diff.digests import digest
 from planc_vocabulary.source_languages import language_of
+lazy from planc_formats.env_files import without_layout
 
 _OF_BUILDS = ("build context", "Dockerfile")
 _OF_ANY_CONTENT = ("", "mount")
@@ -38,8 +37,6 @@ def settings_digest(role: str, path: str, data: bytes) -> str:
     """Return a digest without the comments and the layout of known formats."""
     text = data.decode("utf-8-sig", "surrogateescape").replace("\r\n", "\n")
     if b"\0" not in data and (role == "env file" or path.endswith(".env")):
-        from planc_formats.env_files import without_layout
-
         return digest(without_layout(text))
     if path.endswith(_LINE_FORMATS):
         lines = (each for each in text.split("\n") if not _COMMENT.fullmatch(each))

@@ -1,7 +1,5 @@
 """Discovery of the project files that a Compose stack reads, for comparisons of two versions."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import posixpath

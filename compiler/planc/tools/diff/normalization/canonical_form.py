@@ -5,12 +5,11 @@ A form omits locations, spelling and names, sorts unordered collections, and inl
 It consists of tuples, and two forms are equal exactly if they have the same meaning.
 """
 
-from __future__ import annotations
-
 from collections import ChainMap
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
+lazy from collections import Counter
 
 from planc import model as m
 from planc.analysis.expressions.constant_folding import fold
@@ -553,8 +552,6 @@ def leaves(form: Form) -> list[str]:
 
 def similarity(old: Form, new: Form) -> float:
     """Return the similarity of two forms, from 0 to 1."""
-    from collections import Counter
-
     a, b = Counter(leaves(old)), Counter(leaves(new))
     return 2 * (a & b).total() / max(1, a.total() + b.total())
 

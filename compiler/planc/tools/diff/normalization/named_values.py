@@ -1,7 +1,5 @@
 """Substitution of the `let`s that only give a name to a part of the next line."""
 
-from __future__ import annotations
-
 import operator
 from collections import defaultdict
 from collections.abc import Mapping

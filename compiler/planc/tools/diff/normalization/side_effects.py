@@ -1,7 +1,5 @@
 """Queries about whether a statement changes what the lines after it observe."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -1,7 +1,5 @@
 """Removal of the settings that only spell out what the other revision leaves to a default."""
 
-from __future__ import annotations
-
 from math import isclose
 
 from planc import model as m

@@ -5,8 +5,6 @@ Equivalent statements are paired first, then the most similar ones. The algorith
 the reverse comparison pairs the same statements.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

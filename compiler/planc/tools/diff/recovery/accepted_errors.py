@@ -1,7 +1,5 @@
 """Static test of whether a condition on a response can hold for a server error or no answer."""
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Comparison of the exemptions from recovery that two revisions of a scenario can trigger."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import product, zip_longest

@@ -1,7 +1,5 @@
 """For each row of the table of exemptions, the rule that finds it in the text of a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The values of a test's names as canonical forms, from which the timeline reads its numbers."""
 
-from __future__ import annotations
-
 from collections import ChainMap
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace

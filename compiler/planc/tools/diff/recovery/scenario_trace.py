@@ -4,8 +4,6 @@ Values are canonical forms, so they are comparable between revisions. Where a ti
 are as late and blocks as short as the plan allows.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from dataclasses import dataclass, field
 from math import inf

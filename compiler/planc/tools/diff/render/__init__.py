@@ -1,7 +1,5 @@
 """Output formats of `planc diff`. Each renderer is a module that is imported on demand."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from importlib import import_module

@@ -1,7 +1,5 @@
 """The lines that `planc diff --accept` adds to a plan or to planc.yaml."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ A change is located at its current line. A removal is located at the start of it
 with the previous line as a related location.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc.diagnostics import Diagnostic, Diagnostics, Related, Severity

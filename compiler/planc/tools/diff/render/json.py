@@ -4,8 +4,6 @@
 only ever added.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -6,8 +6,6 @@ because a plan may come from an untrusted fork. GitHub limits comments to 65,536
 longer output ends with the number of omitted plans.
 """
 
-from __future__ import annotations
-
 import re
 
 from planc.tools.diff.change import CODE, Change, Verdict

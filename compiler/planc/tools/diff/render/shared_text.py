@@ -2,8 +2,6 @@
 renderers of `planc diff`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from planc.config import CONFIG

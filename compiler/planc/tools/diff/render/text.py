@@ -5,8 +5,6 @@ plans/store.plan  The store survives the loss of its leader
     weaker     31 -> 31  the limit of `p99 latency`: < 100ms -> < 1s
 """
 
-from __future__ import annotations
-
 from planc.tools.diff.change import Change, Verdict
 from planc.tools.diff.compare import Comparison
 from planc.tools.diff.render import RenderContext
@@ -19,6 +17,8 @@ from planc.tools.diff.render.shared_text import (
     needs_reason,
     summary,
 )
+lazy from planc.diagnostics import Diagnostics
+lazy from planc.diagnostics.render import render as show
 
 _COLORS = {
     Verdict.WEAKER: "\x1b[1;31m",
@@ -79,9 +79,6 @@ def _change(change: Change, indent: str, width: int, context: RenderContext) -> 
 
 def _broken(comparison: Comparison, context: RenderContext) -> str:
     """Describe the plans that could not be compared, and why."""
-    from planc.diagnostics import Diagnostics
-    from planc.diagnostics.render import render as show
-
     parts = []
     for side, sources in (("previous", context.former), ("current", context.sources)):
         plans = [each for each in comparison.broken if each.side == side]

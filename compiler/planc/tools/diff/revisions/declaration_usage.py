@@ -1,7 +1,5 @@
 """Index of the scenarios that use each declaration, directly or indirectly."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from planc import model as m

@@ -5,8 +5,6 @@ unchanged. No hook, filter, pager or text conversion runs, and nothing is fetche
 plan of a fork refers to is extracted as text and is never run or imported.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import subprocess
@@ -28,6 +26,7 @@ from planc.tools.diff.files.referenced_code_discovery import (
 )
 from planc.tools.diff.files.stack_files import COPIES_FILES, NAMES_CONTAINER_INPUT
 from planc_host.git_process import run_git
+lazy from planc.tools.diff.revisions.stack_extraction import stack_inputs
 
 SUFFIX = ".plan"
 _LINK, _EXECUTABLE = "120000", "100755"
@@ -171,7 +170,6 @@ class Repository:
         folder: Path,
     ) -> None:
         """Write the Compose files that plans use, and the files that containers read."""
-        from planc.tools.diff.revisions.stack_extraction import stack_inputs
 
         def fetch(path: str) -> bytes | None:
             source = link_target(path, self.content(links[path])) if path in links else path

@@ -5,8 +5,6 @@ Matched declarations have the same number in both revisions, regardless of name 
 Renaming a declaration is therefore not a change, but replacing it with another one is.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Discovery of the files that the stacks of an earlier commit need."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
@@ -10,8 +8,8 @@ from planc.source.load import decode
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
-from planc_host import optional_parts
 from planc_host.system_calls.paths import leaves_folder, relative_path
+lazy from planc.analysis.compose import stack_inputs as compose_stack_inputs
 
 Fetch = Callable[[str], bytes | None]
 """Copies a file of the commit into the folder, and returns its content."""
@@ -29,7 +27,7 @@ def stack_inputs(folder: Path, plans: Mapping[str, bytes], fetch: Fetch) -> set[
 
     found: set[str | None] = set()
     for files, profiles in dict.fromkeys(_uses(folder, plans, read)):
-        found.update(map(inside, optional_parts.stack_inputs(folder, files, profiles, read)))
+        found.update(map(inside, compose_stack_inputs.input_paths(folder, files, profiles, read)))
     found.update(inside(str(folder / each)) for each in _input_paths(plans))
     return set(filter(None, found))
 

@@ -1,7 +1,5 @@
 """Comparison of two versions of the `cases` tables and `for` loops that parametrize a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from planc import model as m

@@ -3,8 +3,6 @@
 It estimates from the plan what the runtime's module of the same name decides during a run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from itertools import islice

@@ -2,8 +2,6 @@
 tables and statements.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.tools.diff.change import (
     DIFFERENT,

@@ -1,7 +1,5 @@
 """Comparison of the tags of a plan, a scenario or a row, and of other lists of names."""
 
-from __future__ import annotations
-
 import re
 
 from planc import model as m

@@ -2,8 +2,6 @@
 reordered statements.
 """
 
-from __future__ import annotations
-
 from bisect import bisect
 from collections import defaultdict
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """Comparison of the `within` blocks that only one version of a block has around its lines."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.tools.diff.change import STRONGER, WEAKER
 from planc.tools.diff.change_collector import Differ, Scope

@@ -2,8 +2,6 @@
 timeout.
 """
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.tools.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict
 from planc.tools.diff.change_collector import Differ, Scope

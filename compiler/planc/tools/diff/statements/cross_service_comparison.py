@@ -1,7 +1,5 @@
 """Comparison of two versions of an invariant across services: `appears` or `agrees with`."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.tools.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_set
 from planc.tools.diff.change_collector import Differ, Scope

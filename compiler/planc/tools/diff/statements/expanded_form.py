@@ -1,7 +1,5 @@
 """The canonical form of statements with their `steps`, loops and named values written out."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from itertools import count

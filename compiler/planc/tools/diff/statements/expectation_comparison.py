@@ -2,8 +2,6 @@
 weaker or stronger.
 """
 
-from __future__ import annotations
-
 import re
 
 from planc import model as m

@@ -1,7 +1,5 @@
 """Comparison of two versions of a fault injection by intensity, duration, frequency and targets."""
 
-from __future__ import annotations
-
 from math import inf
 
 from planc import model as m

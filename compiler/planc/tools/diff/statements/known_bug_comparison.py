@@ -1,7 +1,5 @@
 """Comparison of the `xfail` marks of two versions of a scenario or of a check."""
 
-from __future__ import annotations
-
 from planc import model as m
 from planc.tools.diff.change import NEUTRAL, WEAKER, by_size
 from planc.tools.diff.change_collector import Differ

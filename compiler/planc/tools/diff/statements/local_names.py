@@ -1,7 +1,5 @@
 """Matching of the names that two versions of a block define, and where each one is visible."""
 
-from __future__ import annotations
-
 from collections import ChainMap, defaultdict
 from collections.abc import Iterator, Sequence
 

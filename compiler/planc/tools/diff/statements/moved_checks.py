@@ -1,7 +1,5 @@
 """Detection of the checks of a momentary state that have changed places with a load or a fault."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import Enum, auto
 from itertools import permutations

@@ -1,7 +1,5 @@
 """Comparison of two versions of an `explore together`."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import replace
 

@@ -300,7 +300,8 @@ def _measure(file: str) -> None:
         settings = json.loads(Path(file).read_text(encoding="utf-8"))
         if importlib.util.find_spec("coverage") is None:
             sys.path.append(settings["fallback"])
-        import coverage
+        # The service's Python may lack it, and most of its programs are not measured.
+        import coverage  # noqa: PLC0415
 
         _Measurement(coverage, settings).start()
     except Exception as error:

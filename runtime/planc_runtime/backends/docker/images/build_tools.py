@@ -2,8 +2,6 @@
 through the SDK.
 """
 
-from __future__ import annotations
-
 import functools
 import os
 import re
@@ -14,6 +12,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import IO, Any
+
+lazy from docker.errors import DockerException
 
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.images.job import Job
@@ -129,8 +129,6 @@ def _with_buildkit(
 
 
 def _with_sdk(engine: EngineClient, request: BuildRequest) -> Iterator[str]:
-    from docker.errors import DockerException
-
     build = request.build
     if build.secrets or build.additional_contexts:
         raise BuildFailed(f"a build with secrets or additional contexts {NEEDS_BUILDKIT}")

@@ -4,8 +4,6 @@ The inputs are the files of the context, the Dockerfile, the options and the ids
 An image with that tag is therefore up to date, and the user's tags are never written.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import os
@@ -18,6 +16,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import IO
+
+lazy from docker.errors import APIError
 
 from planc_formats.build_context import IgnoreRules, PatternError
 from planc_host.text_sanitizer import sanitize
@@ -134,8 +134,6 @@ class ImageBuilder:
         return [each for each in found if each.name not in self._build.additional_contexts]
 
     def _base_ids(self) -> list[str | None]:
-        from docker.errors import APIError
-
         ids: list[str | None] = []
         for reference in self._references():
             image = None
@@ -215,8 +213,6 @@ class ImageBuilder:
 
     def _remove_tags_except(self, name: str, provisional: str) -> None:
         """Remove the earlier images of this build, unless a container uses them."""
-        from docker.errors import APIError
-
         api = self._engine.client.api
         for image in api.images(self._repository):
             for tag in image["RepoTags"] or ():

@@ -1,7 +1,5 @@
 """Writer of a build context as a tar archive, and the digest of what that archive holds."""
 
-from __future__ import annotations
-
 import hashlib
 import io
 import os

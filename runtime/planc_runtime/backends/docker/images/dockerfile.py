@@ -1,7 +1,5 @@
 """Reader of the images and remote sources that a Dockerfile refers to."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,10 +1,10 @@
 """An image in the engine, with the settings that its Dockerfile gave it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
+
+lazy from docker.errors import NotFound
 
 from planc_runtime.interfaces.images import Healthcheck
 
@@ -51,8 +51,6 @@ class Image:
 
 def inspect(api: Any, name: str) -> Image | None:
     """Return the image with a name or id, or None if the engine has none."""
-    from docker.errors import NotFound
-
     try:
         found = api.inspect_image(name)
     except NotFound:

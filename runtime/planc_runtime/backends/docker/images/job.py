@@ -1,7 +1,5 @@
 """A build or a pull that runs in its own thread, reports its progress and can be cancelled."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

@@ -1,10 +1,12 @@
 """Pull of an image from its registry, with the credentials of the user's Docker configuration."""
 
-from __future__ import annotations
-
 import re
 import time
 from typing import Any
+
+lazy from docker.auth import split_repo_name
+lazy from docker.errors import DockerException
+lazy from docker.utils import parse_repository_tag
 
 from planc_runtime.backends.docker.engine_client import explain
 from planc_runtime.backends.docker.images.job import Job
@@ -36,10 +38,6 @@ def pull(api: Any, name: str, platform: str | None, job: Job, *, keep_tag: bool)
     With `keep_tag`, the newest image is pulled by its digest, so that the user's tag stays on the
     image that it names.
     """
-    from docker.auth import split_repo_name
-    from docker.errors import DockerException
-    from docker.utils import parse_repository_tag
-
     job.milestone(f"pulling {name}")
     began = time.monotonic()
     reference = name
@@ -60,8 +58,6 @@ def pull(api: Any, name: str, platform: str | None, job: Job, *, keep_tag: bool)
 
 
 def _follow(messages: Any, name: str, job: Job) -> None:
-    from docker.errors import DockerException
-
     layers: dict[str, tuple[int, int]] = {}
     for message in messages:
         if problem := stream_error(message):

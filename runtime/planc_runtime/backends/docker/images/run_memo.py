@@ -1,7 +1,5 @@
 """Record of the builds and pulls of a run, which its scenarios and xdist workers share."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import hashlib

@@ -1,10 +1,10 @@
 """The images of one world's nodes, which are found in the engine, built or pulled."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable
 from typing import Any
+
+lazy from docker.errors import DockerException
 
 from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.backends.docker.engine_client import EngineClient, explain
@@ -15,6 +15,8 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.images import ProjectRun
 from planc_runtime.interfaces.node import Launch
+lazy from planc_runtime.backends.docker.images.builder import ImageBuilder
+lazy from planc_runtime.backends.docker.images.puller import pull
 
 
 class ImageStore:
@@ -65,8 +67,6 @@ class ImageStore:
         return container
 
     async def _provide(self, service: str, container: Container) -> Image:
-        from docker.errors import DockerException
-
         job = Job(f"the image of service {service!r}", self._run.progress)
         try:
             if container.build is not None:
@@ -79,8 +79,6 @@ class ImageStore:
             ) from None
 
     async def _build(self, service: str, container: Container, job: Job) -> Image:
-        from planc_runtime.backends.docker.images.builder import ImageBuilder
-
         assert container.build is not None
         builder = ImageBuilder(
             self._engine, service, container.build, container.platform, self._run, job
@@ -110,8 +108,6 @@ class ImageStore:
         return True
 
     def _find_or_pull(self, container: Container, job: Job) -> Image:
-        from planc_runtime.backends.docker.images.puller import pull
-
         api, name = self._engine.client.api, container.image
         if not name:
             raise CannotRun(f"{job.subject} has no name", help='write `image "NAME"`')

@@ -6,8 +6,6 @@ copied only for disk faults or where the kernel refuses that.
 one service sees what another writes, even through a mount of a parent or a subdirectory.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re
@@ -17,6 +15,8 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 from typing import Any
+
+lazy from docker.errors import DockerException
 
 from planc_runtime.backend_support.tenancy import require_host
 from planc_runtime.backends.docker import host_image_builder
@@ -166,8 +166,6 @@ class BindCopies:
 
     def _run_as_root(self, command: list[str], *mounts: dict[str, Any]) -> None:
         """Run a program of this host in a container. Raises OSError if it fails."""
-        from docker.errors import DockerException
-
         api = self._engine.client.api
         labels = self._run_labels.of("copy of a mount")
         settings = {**host_image_builder.root_container(labels, *mounts), "Cmd": command}

@@ -4,8 +4,6 @@ It is outside the reports, which are shared, because a copy of a project may con
 reaper removes it.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 from pathlib import Path

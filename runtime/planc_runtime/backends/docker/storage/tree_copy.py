@@ -5,8 +5,6 @@ It also runs as a script, as root in a container, for trees that the user cannot
     python -I -S tree_copy.py SOURCE TARGET [SKIPPED]...
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

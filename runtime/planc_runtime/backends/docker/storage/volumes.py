@@ -4,14 +4,14 @@ A volume is a fresh directory in the scratch directory. It is mounted through a 
 engine, because the engine then fills it with the image's files and gives it their owner.
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
+
+lazy from docker.errors import NotFound
 
 from planc_host.path_containment import is_below
 from planc_runtime.backend_support.tenancy import require_host
@@ -100,8 +100,6 @@ class Volumes:
         return Resolved(self._scratch.volume(folder, options, nocopy=mount.nocopy), folder)
 
     async def _external(self, mount: Mount) -> Resolved:
-        from docker.errors import NotFound
-
         if not mount.read_only:
             require_host(
                 f"scenarios would share the external volume {mount.source}", is_certain=True

@@ -4,8 +4,6 @@ Three independent mechanisms end its effect. The kernel deletes the table when t
 queue without a reader passes all packets, and every set element expires unless it is renewed.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import struct

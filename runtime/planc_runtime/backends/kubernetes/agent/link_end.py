@@ -1,7 +1,5 @@
 """The part of a link fault that one pod applies: one direction of its link with one peer."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NotRequired, TypedDict
 

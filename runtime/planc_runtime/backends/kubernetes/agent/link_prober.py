@@ -1,7 +1,5 @@
 """Sender of the TCP SYN packets that verify a link fault. Agents know them by their source port."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 from collections.abc import Iterable, Sequence

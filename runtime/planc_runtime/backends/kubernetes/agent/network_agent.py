@@ -1,7 +1,5 @@
 """The agent that applies link faults in the network namespace of its pod."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import struct

@@ -1,7 +1,5 @@
 """The verdicts of the active link faults on the packets that the firewall has queued."""
 
-from __future__ import annotations
-
 import heapq
 import itertools
 import socket

@@ -1,7 +1,5 @@
 """Client for a netfilter queue (NFQUEUE), in which the kernel holds packets until their verdict."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import socket

@@ -4,8 +4,6 @@ kubelet restarts a container as soon as its main process has exited. To keep a n
 holds the killed process at its exit, where it can never execute another instruction.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

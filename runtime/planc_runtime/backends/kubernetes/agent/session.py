@@ -3,8 +3,6 @@
 Requests and responses are JSON lines on standard input and output.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

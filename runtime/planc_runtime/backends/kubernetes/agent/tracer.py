@@ -4,8 +4,6 @@ Signals from within a pid namespace cannot stop or kill its process 1, but a tra
 kernel releases every tracee when the tracing thread exits, so no fault outlives the agent.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import errno

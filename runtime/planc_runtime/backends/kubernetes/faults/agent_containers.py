@@ -3,8 +3,6 @@
 A pod keeps its ephemeral containers for life, so a running one is reused, even from an earlier run.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 

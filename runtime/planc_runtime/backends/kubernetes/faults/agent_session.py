@@ -1,7 +1,5 @@
 """RPC client for one agent process. Its exec connection is the lifeline of the agent's faults."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

@@ -1,7 +1,5 @@
 """The background tasks of the fault injectors, whose failures must not go unnoticed."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 from collections.abc import Coroutine

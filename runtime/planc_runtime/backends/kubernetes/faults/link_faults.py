@@ -1,7 +1,5 @@
 """Injection, verification and healing of link faults between pods, and between pods and clients."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import itertools

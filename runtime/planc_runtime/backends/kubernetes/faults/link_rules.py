@@ -1,7 +1,5 @@
 """The active link faults, and their translation into the rules of each pod's network agent."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

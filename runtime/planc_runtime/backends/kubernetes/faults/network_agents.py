@@ -4,8 +4,6 @@ A replaced pod has a new address and no agent. Until it has both, its peers hold
 unknown addresses. Whenever packets may have escaped, the affected faults record a gap.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Iterable

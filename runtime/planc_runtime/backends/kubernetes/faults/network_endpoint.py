@@ -1,7 +1,5 @@
 """The state of one pod's network agent, as the runner knows it."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field
 from typing import Any

@@ -4,8 +4,6 @@ Status probes and clients share the runner's address. A fault between a node and
 not blind the engine, so the agents pass the connections that have a high hop limit.
 """
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import threading

@@ -1,7 +1,5 @@
 """The faults that agents inject into the pods of one scenario."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Collection, Iterable, Mapping

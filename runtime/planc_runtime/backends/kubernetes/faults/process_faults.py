@@ -1,7 +1,5 @@
 """Process faults in pods: crash, stop, pause and signals, through the process agents."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections import defaultdict

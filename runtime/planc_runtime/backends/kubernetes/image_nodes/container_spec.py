@@ -1,7 +1,5 @@
 """Translation of a node's launch into an ephemeral container."""
 
-from __future__ import annotations
-
 import dataclasses
 import posixpath
 from collections.abc import Mapping

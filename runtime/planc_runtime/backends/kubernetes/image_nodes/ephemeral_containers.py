@@ -1,7 +1,5 @@
 """Runner of ephemeral containers in a holder pod, and probes of an image that use them."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import posixpath

@@ -1,7 +1,5 @@
 """Creator of a scenario's holder pods and their nodes, and publisher of the names of nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import re

@@ -1,7 +1,5 @@
 """The holder pod of a node, and the client of the program in it."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import errno

@@ -3,8 +3,6 @@
 It reads one JSON request per line. When its input ends, the runner is gone, and it kills the node.
 """
 
-from __future__ import annotations
-
 import base64
 import io
 import json

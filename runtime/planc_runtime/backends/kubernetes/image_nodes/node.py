@@ -1,7 +1,5 @@
 """A node whose incarnations are ephemeral containers in its holder pod."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from contextlib import suppress

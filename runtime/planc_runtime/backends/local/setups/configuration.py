@@ -1,7 +1,5 @@
 """The configuration of one `setup` command: all that decides its result, but the files it reads."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

@@ -1,7 +1,5 @@
 """Fingerprints of the files and directories that a `setup` command has read."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import stat

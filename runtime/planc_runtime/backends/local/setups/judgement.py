@@ -1,7 +1,5 @@
 """The rules by which an observed run of a `setup` command becomes a result for other runs."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Iterable

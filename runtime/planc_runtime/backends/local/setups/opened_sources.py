@@ -4,8 +4,6 @@ Each sandbox has its own mount of the project, so a watch there sees neither oth
 editor. Unlike `access_observer`, it cannot disturb a migration, but it sees no mere look-up.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Iterator
 from contextlib import closing, contextmanager

@@ -5,8 +5,6 @@ ranges are aligned so that Btrfs and XFS can share their blocks with each copy. 
 would lose that, and `tarfile` cannot write sparse files.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import hashlib

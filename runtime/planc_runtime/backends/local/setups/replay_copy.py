@@ -7,8 +7,6 @@ the service's code. Such a file may still define a table, so the replay names th
 no other run uses the copy.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

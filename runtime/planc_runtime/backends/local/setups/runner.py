@@ -3,8 +3,6 @@
 The cache is only an aid: whatever fails here, the command runs as it would without one.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

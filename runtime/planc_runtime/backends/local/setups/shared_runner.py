@@ -6,8 +6,6 @@ first scenario as in the others. A frozen server would not do: the copy would be
 which empties PostgreSQL's unlogged tables and skips numbers of its sequences.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import stat

@@ -4,8 +4,6 @@ A file holds the packed result, if any, a record as JSON, that record's length, 
 checksum. It therefore needs no sync, and any file may be deleted at any time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import fcntl

@@ -1,7 +1,5 @@
 """The files that `setup` commands have changed in one sandbox, and their repetition in another."""
 
-from __future__ import annotations
-
 import json
 import os
 import stat

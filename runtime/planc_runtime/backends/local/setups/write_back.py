@@ -4,8 +4,6 @@ A database syncs all its files only when it recovers. Otherwise the small ones s
 neither they nor their removal keep the disk from the scenarios beside this one.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import stat

@@ -9,21 +9,17 @@ memory. planc's own clients and checkers are never charged, but the messages tha
 subscribers are.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.backends.sim.budgets.budget_report import Overdraft, Usage, over_budget
 from planc_runtime.backends.sim.budgets.delivery_costs import DeliveryCosts
 from planc_runtime.backends.sim.halt_errors import callback_line
 from planc_runtime.errors import OverBudget
 from planc_vocabulary.run_budget import RunBudget
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.scheduling.callbacks import Callback
-    from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
+lazy from planc_runtime.backends.sim.scheduling.callbacks import Callback
+lazy from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 
 STRIDE = 17
 """The loop samples one event in this many. A prime does not fall into step with short cycles."""

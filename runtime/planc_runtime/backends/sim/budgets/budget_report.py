@@ -1,15 +1,12 @@
 """Description of a run that exceeded its budget, with its busiest lines and messages."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from planc_runtime.errors import OverBudget
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.networking.message_log import MessageLog
+lazy from planc_runtime.backends.sim.networking.message_log import MessageLog
+lazy from planc_runtime.interfaces.message_summary import summarize_message
 
 _SHOWN = 5
 _EVENTS_PER_PACKET = 50
@@ -103,8 +100,6 @@ def _busiest_lines(samples: Counter[tuple[str, str]]) -> list[tuple[float, list[
 
 def _busiest_messages(log: MessageLog, since: float) -> list[str]:
     """Group the latest messages by their link and their text, ignoring numbers."""
-    from planc_runtime.interfaces.message_summary import summarize_message
-
     counts: Counter[tuple[str, str, str]] = Counter()
     examples = {}
     for message in log.since(since):

@@ -5,8 +5,6 @@ Deliveries that the load explains are free, so that fan-out and the replay of a 
 charged, however many subscribers there are.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -4,19 +4,14 @@ That code runs on the simulator's thread, so virtual time stands still while it 
 The watchdog calls the timer from its signal handler.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection
 from types import CodeType, FrameType
-from typing import TYPE_CHECKING
 
 from planc_runtime.backends.sim.halt_errors import busy_line, is_program_frame
 from planc_runtime.errors import OutOfTime
 from planc_runtime.interfaces.backend import UserCodeLimit
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
+lazy from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 
 _CLEANUP_SECONDS = 600.0
 """Virtual seconds that a cancelled body may take. It has then certainly caught the cancellation."""

@@ -6,8 +6,6 @@ to the run's budget. If the budget is exceeded or no event runs, a signal makes 
 inspect the running callback.
 """
 
-from __future__ import annotations
-
 import ctypes
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Simulated faults that cut connections silently or in the middle of a reply."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from itertools import accumulate

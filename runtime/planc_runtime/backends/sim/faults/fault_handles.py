@@ -1,7 +1,5 @@
 """Handles that heal active faults in the simulator, and the injection of network link faults."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import replace
@@ -12,6 +10,7 @@ from planc_runtime.backends.sim.networking.network_link import Link
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_vocabulary.phrases import join_words, plural
+lazy from planc_runtime.backends.sim.faults.connection_faults import cut_replies, cut_silently
 
 
 class SimFaultHandle:
@@ -63,8 +62,6 @@ def impair_links(
 def _cut_connections(
     network: Network, pairs: Pairs, rule: LinkRule, ports: Ports | None, where: str
 ) -> SimFaultHandle:
-    from planc_runtime.backends.sim.faults.connection_faults import cut_replies, cut_silently
-
     end = (cut_silently if rule.forget else cut_replies)(network, pairs, ports)
 
     def undo() -> Evidence:

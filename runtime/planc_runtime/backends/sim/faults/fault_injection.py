@@ -3,14 +3,12 @@
 It has one method per optional backend capability.
 """
 
-from __future__ import annotations
-
 import random
 import signal
 from collections import Counter
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backend_support import fault_effect_reports
@@ -39,11 +37,9 @@ from planc_runtime.interfaces.fault_rules import (
 )
 from planc_vocabulary.disk_outcomes import ChosenOutcome
 from planc_vocabulary.phrases import first_few
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.networking.network import Network
-    from planc_runtime.backends.sim.node import SimNode
-    from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
+lazy from planc_runtime.backends.sim.networking.network import Network
+lazy from planc_runtime.backends.sim.node import SimNode
+lazy from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 
 FULL_SPEED = 50e-6
 """The CPU time in seconds that one callback is assumed to need, for `throttle cpu`."""

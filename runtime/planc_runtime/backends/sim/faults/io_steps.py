@@ -3,8 +3,6 @@
 Only a run that watches them loads `node_steps`.
 """
 
-from __future__ import annotations
-
 import functools
 from collections.abc import Callable
 

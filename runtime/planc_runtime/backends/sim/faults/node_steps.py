@@ -4,11 +4,8 @@ A held call waits as a blocking socket call does: a thread yields, and the event
 of the simulation nested inside the call. If the node is killed meanwhile, the call never returns.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
-from typing import TYPE_CHECKING
 
 from planc_runtime.backend_support.io_steps.attempt import Attempt
 from planc_runtime.backend_support.io_steps.file_steps import FileSteps
@@ -21,10 +18,8 @@ from planc_runtime.backends.sim.scheduling.event_loop_waits import EventLoopWait
 from planc_runtime.backends.sim.scheduling.threads import SimThread
 from planc_runtime.interfaces.io_steps import BlindSpot, Unseen
 from planc_vocabulary.io_steps import Verb
-
-if TYPE_CHECKING:
-    from planc_runtime.backend_support.io_steps.holds import Hold
-    from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
+lazy from planc_runtime.backend_support.io_steps.holds import Hold
+lazy from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 
 
 class SimStepWatch(StepWatch):

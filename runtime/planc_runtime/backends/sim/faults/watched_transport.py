@@ -1,7 +1,5 @@
 """A TCP transport whose writes are I/O steps of its node."""
 
-from __future__ import annotations
-
 from functools import cached_property, partial
 
 from planc_runtime.backend_support.io_steps.attempt import MAX_CONTENT

@@ -1,7 +1,5 @@
 """Simulated DNS resolver for the names of simulated hosts, localhost and numeric addresses."""
 
-from __future__ import annotations
-
 import ipaddress
 import socket
 from functools import lru_cache

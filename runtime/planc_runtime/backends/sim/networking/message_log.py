@@ -9,18 +9,16 @@ Only the end of a run tells which messages matter, because a check of the histor
 long after it happened. Until then, the earlier messages are held in compressed blocks.
 """
 
-from __future__ import annotations
-
 import pickle
 import zlib
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, fields
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.networking.network_link import Link
-    from planc_runtime.interfaces.message_selection import Focus
+lazy from planc_runtime.backends.sim.networking.network_link import Link
+lazy from planc_runtime.interfaces.message_selection import Focus, nearest
+lazy from planc_runtime.interfaces.message_summary import summarize_message
 
 MAX_MESSAGES = 10_000
 """Maximum number of messages that are stored per scenario."""
@@ -51,8 +49,6 @@ class Message:
         self.arrived = arrived
 
     def as_json(self) -> dict[str, Any]:
-        from planc_runtime.interfaces.message_summary import summarize_message
-
         return {
             "t": round(self.sent, 6),
             "arrived": None if self.arrived is None else round(self.arrived, 6),
@@ -150,8 +146,6 @@ class MessageLog:
         blocks = self._earlier + [_Block.of(first + at, latest[at : at + _BLOCK]) for at in starts]
         if self.total <= MAX_MESSAGES:
             return blocks
-        from planc_runtime.interfaces.message_selection import nearest
-
         # The last block always stays, because a gap is noted in the message that follows it.
         places = nearest([each.start for each in blocks[:-1]], focus, MAX_MESSAGES // _BLOCK - 1)
         return [*(blocks[at] for at in places), blocks[-1]]

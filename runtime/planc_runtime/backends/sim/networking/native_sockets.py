@@ -9,8 +9,6 @@ again goes unnoticed if it had no such error, or if the error was overwritten or
 that reports nothing.
 """
 
-from __future__ import annotations
-
 import ctypes
 import errno
 import socket

@@ -2,21 +2,17 @@
 hosts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.backends.sim.host import Host, is_loopback
 from planc_runtime.backends.sim.networking.message_log import MessageLog
 from planc_runtime.backends.sim.networking.network_link import Link, StalledSegments, next_attempt
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_runtime.interfaces.name_table import NameTable
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.networking.tcp_transport import StreamTransport
-    from planc_runtime.backends.sim.scheduling.callbacks import Callback
-    from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
+lazy from planc_runtime.backends.sim.networking.tcp_transport import StreamTransport
+lazy from planc_runtime.backends.sim.scheduling.callbacks import Callback
+lazy from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 
 
 class Network:

@@ -5,8 +5,6 @@ partition becomes a wait until it is healed. Datagrams are actually lost, duplic
 corrupted.
 """
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Callable

@@ -2,8 +2,6 @@
 reuse.
 """
 
-from __future__ import annotations
-
 import math
 import zlib
 from dataclasses import dataclass

@@ -4,20 +4,16 @@ It wraps a transport that has no protocol. Segments arrive in the kernel, even w
 event loop is blocked, and wait in the transport's inbox. No method blocks.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import select
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.backends.sim.networking.socket_table import READABLE, WRITABLE
 from planc_runtime.backends.sim.networking.sockets import os_error
 from planc_runtime.backends.sim.networking.tcp_handshake import Handshake
 from planc_runtime.backends.sim.networking.tcp_transport import WINDOW, StreamTransport
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.processes.process import Process
+lazy from planc_runtime.backends.sim.processes.process import Process
 
 _PEER_CLOSED: int = getattr(select, "POLLRDHUP", 0)
 """Only programs on Linux can ask for this event."""

@@ -1,7 +1,5 @@
 """UDP port that a program uses through socket calls instead of an asyncio transport."""
 
-from __future__ import annotations
-
 import errno
 import select
 from collections import deque

@@ -1,7 +1,5 @@
 """The methods of a program's TCP and UDP sockets, with blocking, timeouts and flags as on Linux."""
 
-from __future__ import annotations
-
 import errno
 import os
 import socket

@@ -4,8 +4,6 @@ A program's `socket.socket` has a real descriptor, which is never bound or conne
 options and reserves the number, and this table maps the number to the simulated state.
 """
 
-from __future__ import annotations
-
 import select
 import socket
 from dataclasses import dataclass
@@ -16,7 +14,7 @@ from weakref import ref
 from planc_runtime.backends.sim.networking.sockets import FIRST_DESCRIPTOR, open_sockets
 from planc_runtime.backends.sim.storage.real_filesystem import status
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.backends.sim.processes.process import Process
 
 READABLE = select.POLLIN | select.POLLRDNORM

@@ -5,8 +5,6 @@ SimSocket supports these uses without touching the real network. Its descriptor 
 real file has.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import itertools
@@ -22,7 +20,7 @@ from planc_host.system_calls.error_texts import error_number, error_text
 from planc_runtime.backends.sim.networking.ports import WILDCARDS, Reuse
 from planc_runtime.backends.sim.processes.process import Process
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.backends.sim.networking.tcp_transport import StreamTransport
 
 FIRST_DESCRIPTOR = 1 << 24

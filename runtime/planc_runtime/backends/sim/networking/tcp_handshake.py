@@ -2,23 +2,19 @@
 error.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 from asyncio import sslproto
 from collections.abc import Callable
 from contextvars import copy_context
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.backends.sim.host import Host, is_loopback
 from planc_runtime.backends.sim.networking.sockets import Listener, SimSocket, os_error
 from planc_runtime.backends.sim.networking.tcp_transport import StreamTransport
 from planc_runtime.backends.sim.processes.process import Process
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.networking.network_link import Link
-    from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
+lazy from planc_runtime.backends.sim.networking.network_link import Link
+lazy from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 
 ATTEMPTS = 7
 """Number of SYNs, sent at 0, 1, 3, 7, 15, 31 and 63 s. Linux gives up after 127 s."""

@@ -5,8 +5,6 @@ segment boundary, and bytes that have arrived together are read together. The re
 happen at the same virtual instant, so splitting does not change any timing.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from random import Random
 

@@ -6,8 +6,6 @@ Data that arrives at a closed end is answered with RST. As with asyncio on Linux
 RST at its next read or write.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import socket
@@ -15,19 +13,17 @@ from asyncio.transports import _FlowControlMixin
 from collections import deque
 from collections.abc import Callable
 from contextvars import Context
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.backends.sim.networking.network_link import StalledSegments
 from planc_runtime.backends.sim.networking.ports import TIME_WAIT, Accepted
 from planc_runtime.backends.sim.networking.sockets import SimSocket, os_error
 from planc_runtime.backends.sim.networking.tcp_segmentation import CHUNK, MSS, Segmenter, burst_size
 from planc_runtime.backends.sim.processes.process import Process
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.networking.message_log import Message
-    from planc_runtime.backends.sim.networking.network import Network
-    from planc_runtime.backends.sim.networking.network_link import Link
-    from planc_runtime.backends.sim.scheduling.callbacks import Callback
+lazy from planc_runtime.backends.sim.networking.message_log import Message
+lazy from planc_runtime.backends.sim.networking.network import Network
+lazy from planc_runtime.backends.sim.networking.network_link import Link
+lazy from planc_runtime.backends.sim.scheduling.callbacks import Callback
 
 WINDOW = 262_144
 """Bytes that the two kernels hold for one direction of a connection."""

@@ -3,12 +3,11 @@
 A datagram without a receiver is dropped.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 from contextvars import Context
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import socket
 
 from planc_runtime.backends.sim.faults.io_steps import cannot_see
 from planc_runtime.backends.sim.host import Host
@@ -17,10 +16,8 @@ from planc_runtime.backends.sim.networking.ports import Reuse
 from planc_runtime.backends.sim.networking.sockets import SimSocket, os_error
 from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.interfaces.io_steps import Unseen
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.networking.network import Network
-    from planc_runtime.backends.sim.scheduling.callbacks import Callback
+lazy from planc_runtime.backends.sim.networking.network import Network
+lazy from planc_runtime.backends.sim.scheduling.callbacks import Callback
 
 RECEIVE_BUFFER = 212_992
 """Linux's default size in bytes of a socket's receive buffer."""
@@ -72,8 +69,6 @@ class DatagramTransport(asyncio.DatagramTransport):
         remote: tuple[str, int] | None,
         context: Context,
     ) -> None:
-        import socket
-
         sock = SimSocket(local, remote, socket.SOCK_DGRAM)
         super().__init__({"socket": sock, "sockname": local, "peername": remote})
         self.network = network

@@ -2,8 +2,6 @@
 stopped.
 """
 
-from __future__ import annotations
-
 import os
 import pdb
 import sys

@@ -5,8 +5,6 @@ dominate a node's start-up time. Loading is deferred only for an unchanged file 
 interpreter has already loaded successfully.
 """
 
-from __future__ import annotations
-
 import os
 import ssl
 from collections.abc import Callable

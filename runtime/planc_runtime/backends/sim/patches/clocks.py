@@ -1,7 +1,5 @@
 """Patches that make `time` and `datetime` report the simulated host's clock and time zone."""
 
-from __future__ import annotations
-
 import datetime
 import logging
 import os

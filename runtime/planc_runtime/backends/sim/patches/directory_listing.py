@@ -1,7 +1,5 @@
 """Patches for `os.listdir` and `os.scandir` that list entries in sorted order on every host."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Patch that makes `statvfs` report the size and free space of the simulated disk."""
 
-from __future__ import annotations
-
 import os
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Patches for `stat` and `utime` that report file times by the simulated host's clock."""
 
-from __future__ import annotations
-
 import os
 from typing import Any
 

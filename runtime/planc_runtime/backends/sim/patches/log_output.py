@@ -4,8 +4,6 @@ The `logging` module is shared by all nodes, so the levels and formats that the 
 configures also apply to the others.
 """
 
-from __future__ import annotations
-
 import logging
 import sys
 import weakref

@@ -1,7 +1,5 @@
 """Patch for `mmap` that lets the simulated disk track writes to memory-mapped files."""
 
-from __future__ import annotations
-
 import contextlib
 import mmap
 import weakref

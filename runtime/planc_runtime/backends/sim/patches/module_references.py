@@ -4,10 +4,9 @@ A project with its dependencies has thousands of modules, and searching them all
 small simulation. A module is therefore searched again only when its number of globals changes.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Collection, Mapping
+from types import LazyImportType
 from typing import Any, NamedTuple
 
 from planc_runtime.backends.sim.processes.package_sharing_policy import (
@@ -54,11 +53,16 @@ class ModuleReferences:
         is_library = name != "__main__" and (
             is_always_shared(name.partition(".")[0]) or is_installed(str(namespace.get("__file__")))
         )
-        # The simulator keeps the real functions. None is the placeholder that a lazy import fills.
+        # The simulator keeps the real functions.
         searched = {} if name.startswith(_SIM_PACKAGE) else namespace.copy()
         keys = tuple(
             key
             for key, value in searched.items()
-            if id(value) in ids or (value is None and key != "__doc__")
+            if id(value) in ids or (_is_placeholder(value) and key != "__doc__")
         )
         return _Searched(id(namespace), len(namespace), keys, is_library)
+
+
+def _is_placeholder(value: object) -> bool:
+    """Return whether a later import may fill a global, which leaves the number of globals alone."""
+    return value is None or type(value) is LazyImportType

@@ -3,8 +3,6 @@
 `native_sockets` detects other libraries, but only after they have done so.
 """
 
-from __future__ import annotations
-
 import logging
 import traceback
 from functools import partial, wraps

@@ -3,8 +3,6 @@
 A thread's loop is asyncio's ordinary one, on top of the simulated selectors, sockets and clocks.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Monkey-patching helper that replaces and restores functions wherever they are referenced."""
 
-from __future__ import annotations
-
 import ctypes
 import functools
 import gc

@@ -4,8 +4,6 @@ A node's relative paths start in its data directory, and name changes are report
 model.
 """
 
-from __future__ import annotations
-
 import builtins
 import errno
 import io

@@ -1,7 +1,5 @@
 """Patches that make `select.select`, `poll`, `epoll` and `selectors` wait in virtual time."""
 
-from __future__ import annotations
-
 import errno
 import math
 import select

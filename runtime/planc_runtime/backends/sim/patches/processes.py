@@ -1,7 +1,5 @@
 """Patches that give simulated processes their own pids, host names and signals."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import platform

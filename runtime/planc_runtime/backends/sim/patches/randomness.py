@@ -1,7 +1,5 @@
 """Patches that make `random`, `os.urandom` and `uuid` deterministic in each simulated process."""
 
-from __future__ import annotations
-
 import os
 import random
 import ssl

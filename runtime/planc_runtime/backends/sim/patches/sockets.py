@@ -4,8 +4,6 @@ Binding a socket reserves a port on the simulated host, and nothing on the real 
 and pipes stay real, because they connect only the threads of one node, but block in virtual time.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import ssl

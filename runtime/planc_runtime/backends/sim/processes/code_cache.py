@@ -8,8 +8,6 @@ A fork server shares the cache with its children, and learns from it which insta
 import.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import fcntl

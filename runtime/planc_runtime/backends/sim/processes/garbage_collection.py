@@ -2,8 +2,6 @@
 simulation.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 from collections.abc import Iterator

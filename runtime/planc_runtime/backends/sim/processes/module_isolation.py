@@ -10,8 +10,6 @@ Most callbacks belong to planc, which uses `sys.modules` only when it imports so
 node's modules therefore stay in place until planc imports or another node runs.
 """
 
-from __future__ import annotations
-
 import builtins
 import importlib.machinery
 import os

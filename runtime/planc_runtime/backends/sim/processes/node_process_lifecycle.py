@@ -6,8 +6,6 @@ it is discarded. These coroutines are therefore kept until the scenario ends, an
 where they cannot write or send anything.
 """
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import traceback

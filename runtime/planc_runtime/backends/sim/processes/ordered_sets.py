@@ -6,8 +6,6 @@ objects hash by address, so a node that iterates over a set would be nondetermin
 are therefore compiled to construct these subclasses instead of `set` and `frozenset`.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Iterator
 from typing import Any

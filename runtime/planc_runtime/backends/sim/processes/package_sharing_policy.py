@@ -7,8 +7,6 @@ standard library, planc and pytest with their dependencies, packages with C exte
 that are known to hold no application state.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from functools import cache

@@ -5,8 +5,6 @@ Callbacks, open resources and random numbers belong to the process whose code is
 callbacks are held, while it is paused, dead, in a blocking call, or CPU-throttled.
 """
 
-from __future__ import annotations
-
 import contextvars
 import math
 import random
@@ -14,7 +12,7 @@ from collections import deque
 from collections.abc import Callable
 from functools import partial
 from itertools import repeat
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 from planc_host.file_view import hindrances
 from planc_runtime.backends.sim.networking import native_sockets
@@ -24,12 +22,10 @@ from planc_runtime.backends.sim.processes.native_errors import take_error
 from planc_runtime.backends.sim.scheduling.callbacks import Callback
 from planc_runtime.backends.sim.scheduling.readiness import Readiness
 from planc_runtime.backends.sim.scheduling.threads import ThreadScheduler
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.faults.node_steps import NodeSteps
-    from planc_runtime.backends.sim.host import Host
-    from planc_runtime.backends.sim.processes.module_isolation import PrivateState
-    from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
+lazy from planc_runtime.backends.sim.faults.node_steps import NodeSteps
+lazy from planc_runtime.backends.sim.host import Host
+lazy from planc_runtime.backends.sim.processes.module_isolation import PrivateState
+lazy from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 
 
 class Resource(Protocol):

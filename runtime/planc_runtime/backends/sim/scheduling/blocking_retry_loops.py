@@ -10,16 +10,10 @@ If two nodes wait at once, the first resumes only after the second. If that woul
 of its fault from the first, the scenario is refused.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.unsupported import raise_unsupported
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.processes.process import Process
+lazy from planc_runtime.backends.sim.processes.process import Process
 
 BUSY_RETRY_CALLS = 1_000
 """Number of failed calls at one instant after which a node counts as retrying without sleep."""

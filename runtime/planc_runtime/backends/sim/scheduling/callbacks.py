@@ -5,14 +5,11 @@ every callback belongs to one process, so a kill can drop it and a pause can hol
 is in virtual time, independent of its owner's clock.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextvars import Context
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.processes.process import Process
+lazy from planc_runtime.backends.sim.processes.process import Process
 
 
 class Callback:

@@ -4,8 +4,6 @@ The monotonic clock counts from boot and never goes back. The wall clock can hav
 changes the rate of both clocks and of the host's timers, as a bad oscillator does.
 """
 
-from __future__ import annotations
-
 EPOCH = 1_767_225_600.0
 """The wall clock time at the start of every simulation: 2026-01-01 00:00:00 UTC."""
 

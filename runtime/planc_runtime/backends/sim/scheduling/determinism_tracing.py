@@ -5,8 +5,6 @@ Two runs have identical traces until they diverge. The first differing callback 
 scheduled by nondeterministic code, and the trace gives that code's line.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from functools import partial

@@ -6,16 +6,12 @@ address, so the order of such a set differs between interpreter runs. These clas
 sequence number instead.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import weakref
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.processes.process import Process
-
+lazy from planc_runtime.backends.sim.processes.process import Process
 
 _numbers = itertools.count(1)
 _created: list[weakref.ref[SimTask[Any]]] = []

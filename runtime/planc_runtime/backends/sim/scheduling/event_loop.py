@@ -5,12 +5,10 @@ due, it advances virtual time to the next timer. It never sleeps, so a simulated
 long as its callbacks.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 from heapq import heappop
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.backends.sim.budgets.budget_meter import STRIDE, BudgetMeter
 from planc_runtime.backends.sim.halt_errors import (
@@ -35,10 +33,8 @@ from planc_runtime.backends.sim.scheduling.loop_scheduling import SchedulingMixi
 from planc_runtime.backends.sim.scheduling.loop_tasks import TaskMixin
 from planc_runtime.errors import NotSupported, OverBudget, PlancError
 from planc_vocabulary.run_budget import RunBudget
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.budgets.user_code_timer import UserCodeTimer
-    from planc_runtime.backends.sim.networking.network import Network
+lazy from planc_runtime.backends.sim.budgets.user_code_timer import UserCodeTimer
+lazy from planc_runtime.backends.sim.networking.network import Network
 
 _NEVER_RETRIEVED = " exception was never retrieved"
 """The suffix of asyncio's message for a failed task that is garbage collected."""

@@ -4,17 +4,11 @@ Such a wait ends only if the network runs, so the rest of the simulation runs ne
 Nested waits end in reverse order. If that delays a node noticeably, the scenario is refused.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.errors import NotSupported
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.processes.process import Process
-    from planc_runtime.backends.sim.scheduling.callbacks import Callback
+lazy from planc_runtime.backends.sim.processes.process import Process
+lazy from planc_runtime.backends.sim.scheduling.callbacks import Callback
 
 MAX_LATENESS = 0.25
 """Virtual seconds by which the wait of another node may delay the end of a wait."""

@@ -5,20 +5,16 @@ simulator scans the tasks once per virtual second, and reports those whose excep
 unretrieved when their process ends.
 """
 
-from __future__ import annotations
-
 import traceback
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.scheduling.deterministic_task_hashes import (
     SimTask,
     all_tasks_created,
 )
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.processes.process import Process
+lazy from planc_runtime.backends.sim.processes.process import Process
 
 SCAN_INTERVAL = 1.0
 """Virtual seconds between two scans."""

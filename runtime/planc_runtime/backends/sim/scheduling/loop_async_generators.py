@@ -1,7 +1,5 @@
 """Mixin of the simulated event loop that tracks async generators and finalizes abandoned ones."""
 
-from __future__ import annotations
-
 import asyncio
 import weakref
 from typing import TYPE_CHECKING, Any

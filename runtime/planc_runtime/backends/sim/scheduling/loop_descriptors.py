@@ -1,7 +1,5 @@
 """Mixin of the simulated event loop that implements `add_reader`, `sock_recv` and similar calls."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Callable

@@ -4,8 +4,6 @@ Methods that have no simulated equivalent, such as subprocesses, raise an error 
 alternative.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextvars import copy_context

@@ -1,7 +1,5 @@
 """Mixin of the simulated event loop that creates TCP connections, servers and UDP endpoints."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os
@@ -32,11 +30,11 @@ from planc_runtime.backends.sim.processes.current_process import PROCESS
 from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.scheduling.readiness import HELP
 from planc_runtime.backends.sim.unsupported import raise_unsupported
+lazy from planc_runtime.backends.sim.networking.network import Network
+lazy from planc_runtime.backends.sim.networking.tcp_transport import StreamTransport
+lazy from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 
 if TYPE_CHECKING:
-    from planc_runtime.backends.sim.networking.network import Network
-    from planc_runtime.backends.sim.networking.tcp_transport import StreamTransport
-    from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 
     class _Base(asyncio.BaseEventLoop):
         network: Network

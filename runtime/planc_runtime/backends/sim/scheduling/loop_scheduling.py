@@ -4,8 +4,6 @@ Callbacks are totally ordered by due time and then by scheduling order. A proces
 its host's clock, whereas network events follow virtual time.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Callable

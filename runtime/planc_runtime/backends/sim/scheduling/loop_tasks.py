@@ -2,8 +2,6 @@
 process.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Coroutine, Generator
 from contextvars import Context

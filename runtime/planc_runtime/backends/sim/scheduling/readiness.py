@@ -1,17 +1,12 @@
 """Waits of a simulated process for its sockets and pipes to become ready, in virtual time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from planc_runtime.backends.sim.scheduling.threads import Lock
 from planc_runtime.backends.sim.unsupported import raise_unsupported
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.processes.process import Process
-    from planc_runtime.backends.sim.scheduling.callbacks import Callback
+lazy from planc_runtime.backends.sim.processes.process import Process
+lazy from planc_runtime.backends.sim.scheduling.callbacks import Callback
 
 BUSY_POLLS = 200
 """Number of polls at one instant after which a program counts as busy-waiting."""

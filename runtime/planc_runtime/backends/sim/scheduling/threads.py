@@ -10,8 +10,6 @@ advance the node's time. Nothing else of that node runs meanwhile.
 A runnable thread starts after a random delay of 20 us to 2 ms.
 """
 
-from __future__ import annotations
-
 import _thread
 import concurrent.futures.thread
 import math
@@ -21,17 +19,14 @@ import threading
 from collections import deque
 from collections.abc import Callable
 from types import FrameType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.backends.sim.halt_errors import ProcessGone, program_line
 from planc_runtime.backends.sim.processes.current_process import PROCESS
 from planc_runtime.backends.sim.scheduling import blocking_retry_loops
 from planc_runtime.backends.sim.scheduling.callbacks import Callback
 from planc_runtime.backends.sim.scheduling.event_loop_waits import EventLoopWait
-
-if TYPE_CHECKING:
-    from planc_runtime.backends.sim.processes.process import Process
-
+lazy from planc_runtime.backends.sim.processes.process import Process
 
 POOL = 8
 """Size of a node's default executor, which is Python's default on a host with four CPUs."""

@@ -1,7 +1,5 @@
 """ctypes bindings for SQLite's C library and its VFS structures."""
 
-from __future__ import annotations
-
 import ctypes
 from ctypes import (
     CFUNCTYPE,
@@ -14,6 +12,7 @@ from ctypes import (
     c_void_p,
 )
 from typing import Any, ClassVar
+lazy import _sqlite3
 
 OK, BUSY, FULL, CANTOPEN, NOTFOUND = 0, 5, 13, 14, 12
 IOERR_READ, IOERR_SHORT_READ, IOERR_WRITE, IOERR_FSYNC, IOERR_DELETE = 266, 522, 778, 1034, 2570
@@ -85,8 +84,6 @@ class Library:
     """The SQLite functions in use. Raises OSError or AttributeError if they are inaccessible."""
 
     def __init__(self) -> None:
-        import _sqlite3
-
         self._calls: Any = ctypes.CDLL(getattr(_sqlite3, "__file__", None))
         self._calls.sqlite3_vfs_find.restype = POINTER(FileSystem)
         self._calls.sqlite3_vfs_find.argtypes = [c_char_p]

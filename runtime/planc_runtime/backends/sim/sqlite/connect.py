@@ -1,7 +1,5 @@
 """Patch for `sqlite3.connect` that opens a node's databases through the simulated VFS."""
 
-from __future__ import annotations
-
 import os
 from typing import Any
 from urllib.parse import quote, unquote, urlsplit

@@ -1,7 +1,5 @@
 """File object that performs SQLite's reads, writes and syncs on a simulated disk."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 

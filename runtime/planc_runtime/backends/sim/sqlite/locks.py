@@ -1,7 +1,5 @@
 """In-memory implementation of SQLite's file and write-ahead log locks for simulated processes."""
 
-from __future__ import annotations
-
 import ctypes
 from typing import Any
 

@@ -1,7 +1,5 @@
 """SQLite VFS that is backed by a simulated host's disk and clock."""
 
-from __future__ import annotations
-
 import ctypes
 import errno
 import itertools

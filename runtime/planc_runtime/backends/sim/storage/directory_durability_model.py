@@ -3,8 +3,6 @@
 Directories are tracked by identity rather than by path, so a renamed directory keeps its entries.
 """
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 from dataclasses import dataclass

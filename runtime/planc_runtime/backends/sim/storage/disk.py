@@ -13,8 +13,6 @@ Files are tracked by inode from the first time that a node changes them. Whateve
 scenario writes into the data directory is durable immediately.
 """
 
-from __future__ import annotations
-
 import errno
 import fnmatch
 import os

@@ -3,8 +3,6 @@
 Each function takes the arguments of the call that it describes. It may raise the call's error.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 from typing import Any

@@ -1,7 +1,5 @@
 """The contents of a file in memory, in which zeros take no space."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from planc_runtime.backend_support.sparse_files import PAGE, is_zero

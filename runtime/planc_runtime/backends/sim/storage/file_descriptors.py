@@ -3,8 +3,6 @@
 They also raise the errors of disk faults.
 """
 
-from __future__ import annotations
-
 import errno
 import io
 import os

@@ -4,8 +4,6 @@ A sync makes the file's current contents durable, however they were written. The
 the writes that it sees only to avoid rereading the whole file at every sync.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from planc_runtime.backend_support.sparse_files import PAGE

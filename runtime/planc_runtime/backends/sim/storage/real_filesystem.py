@@ -1,7 +1,5 @@
 """Helpers that read the real file system for the disk model, bypassing the simulator's patches."""
 
-from __future__ import annotations
-
 import io
 import os
 import stat

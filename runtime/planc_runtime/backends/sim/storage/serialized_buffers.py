@@ -4,8 +4,6 @@ A buffered file keeps a real lock while it writes. If a trigger holds that write
 that uses the file would block for real and stall the simulation. It waits in virtual time instead.
 """
 
-from __future__ import annotations
-
 import io
 import threading
 from collections.abc import Callable

@@ -5,8 +5,6 @@ Most histories use one kind of object, and most of those objects are linearizabl
 proves that without creating Call objects, and only the other objects are checked call by call.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
@@ -16,6 +14,8 @@ from planc_runtime.checkers.linearizable.fastpath.opcodes import CODES, NotAppli
 from planc_runtime.checkers.linearizable.fastpath.registers import in_order
 from planc_runtime.checkers.linearizable.fastpath.result import FastPathResult
 from planc_runtime.history import History, Operation
+lazy from planc_runtime.checkers.linearizable.fastpath.queues_and_stacks import takes_in_order
+lazy from planc_runtime.checkers.linearizable.fastpath.set_elements import elements_in_order
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,14 +27,10 @@ class _Pass:
 
 
 def _check_elements(operations: Sequence[Operation]) -> FastPathResult:
-    from planc_runtime.checkers.linearizable.fastpath.set_elements import elements_in_order
-
     return elements_in_order(operations)
 
 
 def _check_takes(operations: Sequence[Operation], kind: str) -> FastPathResult:
-    from planc_runtime.checkers.linearizable.fastpath.queues_and_stacks import takes_in_order
-
     return takes_in_order(operations, kind=kind)
 
 

@@ -5,8 +5,6 @@ All strings are joined and parsed as one array of digits. That is several times 
 up each value in a dictionary.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 from typing import Any

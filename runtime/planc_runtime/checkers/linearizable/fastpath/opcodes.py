@@ -2,8 +2,6 @@
 paths of the linearizability checker.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Sequence
 
 from planc_runtime.checkers.linearizable.models import Register

@@ -5,8 +5,6 @@ Containers that are invalid, or that the near-linear algorithms cannot decide, a
 call, which also produces the counterexample.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, field
 from math import inf
@@ -23,6 +21,13 @@ from planc_runtime.checkers.linearizable.unique_values.element_lifetime_interval
 )
 from planc_runtime.checkers.linearizable.unique_values.empty_dequeue_check import invalid_empty_take
 from planc_runtime.history import Operation, Outcome
+lazy from planc_runtime.checkers.linearizable.unique_values.indeterminate_pops import (
+    can_be_nested,
+    deadlines,
+    never_popped,
+)
+lazy from planc_runtime.checkers.linearizable.unique_values.queue import overtaken, overtook_unseen
+lazy from planc_runtime.checkers.linearizable.unique_values.stack_nesting import find_unnestable
 
 _VERBS = {"queue": ("enqueue", "dequeue"), "stack": ("push", "pop")}
 _NEVER_PUT = -1.0
@@ -125,8 +130,6 @@ def moments(operations: Sequence[Operation]) -> tuple[Sequence[float], Sequence[
 
 
 def _queue_in_order(container: _Container) -> bool:
-    from planc_runtime.checkers.linearizable.unique_values.queue import overtaken, overtook_unseen
-
     lifetimes, unknown_starts = _valid_lifetimes(container), sorted(container.unknown_starts)
     return (
         lifetimes is not None
@@ -137,13 +140,6 @@ def _queue_in_order(container: _Container) -> bool:
 
 
 def _stack_in_order(container: _Container) -> bool:
-    from planc_runtime.checkers.linearizable.unique_values.indeterminate_pops import (
-        can_be_nested,
-        deadlines,
-        never_popped,
-    )
-    from planc_runtime.checkers.linearizable.unique_values.stack_nesting import find_unnestable
-
     lifetimes, unknown_starts = _valid_lifetimes(container), sorted(container.unknown_starts)
     if lifetimes is None:
         return False

@@ -7,8 +7,6 @@ possible resulting states. This is exact for small groups. Any key that it canno
 general search.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from math import inf
 

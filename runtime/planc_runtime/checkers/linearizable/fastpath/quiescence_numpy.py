@@ -8,8 +8,6 @@ independently. A piece without overlapping operations needs one column compariso
 pieces are enumerated.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass
 

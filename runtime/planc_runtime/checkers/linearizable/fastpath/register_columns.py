@@ -5,8 +5,6 @@ history is therefore read in blocks that stay in the CPU cache while one attribu
 extracted. The module is imported only for histories long enough to repay the import of numpy.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain, compress

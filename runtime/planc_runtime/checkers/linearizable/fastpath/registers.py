@@ -6,14 +6,12 @@ operation. Keys that it cannot prove go to the exact algorithms, which also prod
 counterexample. A million operations take about one second.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Collection, Hashable, Iterable, Sequence
 from itertools import pairwise
 from math import inf
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.linearizable.fastpath.opcodes import (
@@ -28,9 +26,7 @@ from planc_runtime.checkers.linearizable.fastpath.opcodes import (
 )
 from planc_runtime.checkers.linearizable.fastpath.result import FastPathResult, build_result
 from planc_runtime.history import Operation, Outcome
-
-if TYPE_CHECKING:
-    from planc_runtime.checkers.linearizable.fastpath.quiescence import Step
+lazy from planc_runtime.checkers.linearizable.fastpath.quiescence import Step, walks_through
 
 END, START, WROTE = range(3)
 """The fields of a cluster: its earliest end, its latest start, and the start of its write, which is
@@ -75,8 +71,9 @@ def register_of(operation: Operation) -> Hashable:
 def with_numpy(operations: Sequence[Operation]) -> FastPathResult | None:
     """Run the fast path with numpy. Return None if numpy (the `fast` extra) is not installed."""
     try:
-        from planc_runtime.checkers.linearizable.fastpath.register_columns import columns_of
-        from planc_runtime.checkers.linearizable.fastpath.zones_numpy import (
+        # These fail without numpy, which is optional.
+        from planc_runtime.checkers.linearizable.fastpath.register_columns import columns_of  # noqa: PLC0415
+        from planc_runtime.checkers.linearizable.fastpath.zones_numpy import (  # noqa: PLC0415
             certain_per_key,
             zones_in_order,
         )
@@ -174,8 +171,6 @@ def _walked(
     """Return those of the keys that the quiescence walk proves linearizable."""
     if not keys:
         return set()
-    from planc_runtime.checkers.linearizable.fastpath.quiescence import walks_through
-
     steps: dict[Hashable, list[Step]] = {key: [] for key in keys}
     certain, failed = Outcome.OK, Outcome.FAIL
     if steps:

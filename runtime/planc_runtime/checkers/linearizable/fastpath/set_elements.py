@@ -4,8 +4,6 @@ It applies the rules of `unique_values.set_element` to a few timestamps per elem
 nothing per operation. Elements that it cannot prove are checked call by call.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, field
 from math import inf

@@ -5,8 +5,6 @@ dictionary. Values are usually integers, which need no lookup (see `integer_pars
 is not an integer, all values are looked up.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from itertools import count

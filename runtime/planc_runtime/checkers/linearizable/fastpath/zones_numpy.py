@@ -4,8 +4,6 @@ linearizable.
 Its results are the same as those of `registers`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import numpy as np

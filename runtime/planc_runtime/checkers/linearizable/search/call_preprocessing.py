@@ -5,8 +5,6 @@ The search repeatedly computes the same state transitions. Each action therefore
 transitions in a table from state ID to state ID, and equal calls share one table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from typing import Any

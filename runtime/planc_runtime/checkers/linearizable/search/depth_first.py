@@ -1,7 +1,5 @@
 """Resumable depth-first search for a valid linearization of the operations on one object."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from enum import IntEnum
 

@@ -10,8 +10,6 @@ possible. An excerpt never needs more indeterminate calls of one kind than it ha
 no state has to repeat between two ok calls.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace

@@ -19,8 +19,6 @@ indeterminate call any number of times once the first of its kind was invoked. I
 stuck, the history is invalid. Only what all attempts leave open is searched exhaustively.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

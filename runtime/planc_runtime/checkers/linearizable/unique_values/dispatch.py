@@ -2,8 +2,6 @@
 applies.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from planc_runtime.checkers.budget import Budget
@@ -15,6 +13,13 @@ from planc_runtime.checkers.linearizable.unique_values.register import (
     check_unique_values,
     find_unwritten_value,
 )
+lazy from planc_runtime.checkers.linearizable.unique_values.grow_only import (
+    check_growing_set,
+    check_unique_list,
+)
+lazy from planc_runtime.checkers.linearizable.unique_values.queue import check_unique_messages
+lazy from planc_runtime.checkers.linearizable.unique_values.set_element import check_element
+lazy from planc_runtime.checkers.linearizable.unique_values.stack import check_unique_pushes
 
 
 def check_without_search(
@@ -30,30 +35,14 @@ def check_without_search(
                 name, certain, writers
             )
         case Queue():
-            from planc_runtime.checkers.linearizable.unique_values.queue import (
-                check_unique_messages,
-            )
-
             return check_unique_messages(name, calls)
         case Stack():
-            from planc_runtime.checkers.linearizable.unique_values.stack import check_unique_pushes
-
             return check_unique_pushes(name, calls)
         case Element():
-            from planc_runtime.checkers.linearizable.unique_values.set_element import check_element
-
             return check_element(name, calls)
         case Set():
-            from planc_runtime.checkers.linearizable.unique_values.grow_only import (
-                check_growing_set,
-            )
-
             return check_growing_set(name, calls)
         case List():
-            from planc_runtime.checkers.linearizable.unique_values.grow_only import (
-                check_unique_list,
-            )
-
             return check_unique_list(name, calls)
         case _:
             return None

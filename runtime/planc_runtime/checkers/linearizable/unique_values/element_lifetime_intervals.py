@@ -6,8 +6,6 @@ The value is definitely in the container from the end of the put to the start of
 interval is the lifetime's *core*. A lifetime without a core may be instantaneous.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from math import inf

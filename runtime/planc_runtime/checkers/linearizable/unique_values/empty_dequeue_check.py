@@ -7,8 +7,6 @@ seen again do not outnumber the indeterminate takes that may have removed them. 
 become true only when a take starts, so one sweep over the events decides.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from math import inf

@@ -12,8 +12,6 @@ added several times, one add must precede all reads that returned it, and the ea
 choice. The other adds may come at any later time, but not before a read that missed the element.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import groupby, pairwise

@@ -12,8 +12,6 @@ the resulting lifetimes cannot be nested, the values involved get earlier deadli
 assignment is retried a few times.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -19,8 +19,6 @@ k-th message to the k-th dequeue removes every message in time. Otherwise there 
 The requirements do not accumulate, so each empty dequeue can choose its time independently.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from math import inf

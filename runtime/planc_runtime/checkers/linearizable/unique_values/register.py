@@ -11,8 +11,6 @@ An indeterminate write whose value was never observed is dropped. One whose valu
 effect, and has an infinite end.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, field, replace

@@ -11,8 +11,6 @@ An element that is never removed may be added any number of times. It is present
 on.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 

@@ -13,8 +13,6 @@ these pops have started. It proves validity by assigning these pops to the value
 deadline and nesting the result. The remaining cases go to the general search.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Sequence
 from dataclasses import replace

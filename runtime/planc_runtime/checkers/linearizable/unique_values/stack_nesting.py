@@ -20,8 +20,6 @@ The search for the next split runs from both ends, so it costs no more than the 
 smaller part. The total is O(n log n) steps, and O(n log^2 n) time with the heaps. Nothing recurses.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from heapq import heappop, heappush

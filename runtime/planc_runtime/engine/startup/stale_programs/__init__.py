@@ -5,8 +5,6 @@ only with some evidence that the program was built from it, because projects als
 others, and several of their own. All paths are names in a `SourceTree`.
 """
 
-from __future__ import annotations
-
 import mmap
 import zipfile
 from collections.abc import Iterator, Mapping

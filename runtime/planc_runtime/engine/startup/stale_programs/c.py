@@ -1,7 +1,5 @@
 """The sources of a C or C++ program, and the shared libraries of any native program."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Look-ups of a project's files that all languages share."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Iterable, Iterator

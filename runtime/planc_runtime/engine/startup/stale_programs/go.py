@@ -1,7 +1,5 @@
 """The sources of a Go program: its main package, and the project's packages that it imports."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator

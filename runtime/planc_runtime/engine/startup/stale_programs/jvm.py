@@ -1,7 +1,5 @@
 """The sources of the classes in a jar or in a folder."""
 
-from __future__ import annotations
-
 import io
 import re
 import zipfile

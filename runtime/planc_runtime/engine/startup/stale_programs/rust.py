@@ -1,7 +1,5 @@
 """The sources of a Rust program: its modules, and those of the crates that it uses by path."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterator

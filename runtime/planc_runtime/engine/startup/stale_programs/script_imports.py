@@ -1,7 +1,5 @@
 """The project's files that a JavaScript or TypeScript file imports, also from other packages."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

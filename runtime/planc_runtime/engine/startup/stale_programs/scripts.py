@@ -1,7 +1,5 @@
 """The sources of compiled TypeScript and of bundles, among all scripts that a script imports."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

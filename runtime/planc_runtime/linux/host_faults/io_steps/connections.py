@@ -1,7 +1,5 @@
 """The TCP connections of a node's processes, by the kernel's names for their sockets."""
 
-from __future__ import annotations
-
 import errno
 import socket
 from collections.abc import Callable

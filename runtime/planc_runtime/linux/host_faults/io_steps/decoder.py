@@ -1,7 +1,5 @@
 """Decoding of an intercepted call into the step that it is about to make."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

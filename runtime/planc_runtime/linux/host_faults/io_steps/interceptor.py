@@ -4,8 +4,6 @@ It reports steps to the test process, which makes all decisions; see `RemoteStep
 messages. A step that could fire a trigger waits for the decision, and all others continue at once.
 """
 
-from __future__ import annotations
-
 import errno
 import itertools
 import os

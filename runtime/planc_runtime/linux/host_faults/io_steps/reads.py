@@ -5,8 +5,6 @@ none yet, the call must not continue, because it could then read data that was n
 nonblocking call gets EAGAIN, and a blocking one is held until the socket is readable.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import select

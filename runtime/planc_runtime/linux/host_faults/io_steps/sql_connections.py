@@ -5,8 +5,6 @@ kernel's counters tell where in its stream each call begins. A read is peeked at
 What arrives between the peek and the read is taken from the server's buffer at its next call.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

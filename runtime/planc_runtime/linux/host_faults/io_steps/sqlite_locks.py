@@ -3,8 +3,6 @@
 See https://sqlite.org/lockingv3.html and https://sqlite.org/walformat.html for the offsets.
 """
 
-from __future__ import annotations
-
 import errno
 import fcntl
 import os

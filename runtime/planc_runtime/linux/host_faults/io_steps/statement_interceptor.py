@@ -5,8 +5,6 @@ mutex of the whole process during `fcntl`, so a held `BEGIN` is refused instead.
 then sleeps and retries, as if another writer had the lock.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import itertools

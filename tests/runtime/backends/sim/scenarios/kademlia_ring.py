@@ -1,7 +1,5 @@
 """Twenty nodes of the Kademlia library over UDP; six are killed; every value is still found."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from pathlib import Path

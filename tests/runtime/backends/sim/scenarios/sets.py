@@ -1,7 +1,5 @@
 """Scenario whose nodes iterate over sets of strings and objects, and log the order."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from pathlib import Path

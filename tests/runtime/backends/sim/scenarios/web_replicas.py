@@ -1,7 +1,5 @@
 """Scenario with three replicas of a Starlette service under uvicorn, and an httpx client."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A node of the Kademlia ring: joins, stores its share of the keys, looks up another share."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 

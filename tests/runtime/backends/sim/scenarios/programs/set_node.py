@@ -1,7 +1,5 @@
 """A node that iterates over sets in every way that could expose string hashes or addresses."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """A key-value service whose store is a global of its module."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import uuid
