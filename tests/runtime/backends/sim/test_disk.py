@@ -494,3 +494,22 @@ def test_a_rewritten_file_keeps_its_identity(stage: Any) -> None:
 
     # rename(2) does nothing where both names belong to one file.
     assert stage.run(scenario) == ["second", "0o100640 0", "['same', 'state']"]
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "kept"),
+    [(False, "pass", ""), (True, "pass", "x"), (False, "sync('f')", "x")],
+)
+def test_a_file_from_another_folder_needs_a_sync_too(
+    stage: Any, tmp_path: Path, before: bool, after: str, kept: str
+) -> None:
+    draft = str(tmp_path / "draft")
+    lines = (f"put({draft!r}, 'x', synced={before})", f"os.rename({draft!r}, 'f')", "sync('.')")
+
+    assert after_power_cut(stage, *lines, after) == {"f": kept}
+
+
+def test_the_times_of_a_link_can_be_copied(stage: Any) -> None:
+    copy = "__import__('shutil').copy2('link', 'copy', follow_symlinks=False)"
+
+    assert after_power_cut(stage, "os.symlink('nowhere', 'link')", copy) == {}

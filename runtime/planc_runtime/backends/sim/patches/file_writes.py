@@ -242,6 +242,8 @@ def _fsync(process: Process, fd: Any) -> None:
         descriptor = Descriptor(process, number)
     if descriptor is not None:
         descriptor.sync()
+    if stat.S_ISREG(mode) and (descriptor is None or descriptor.file is None):
+        process.host.disk.written_outside(real.fstat(number), is_synced=True)
 
 
 def _watch_ctypes(patches: Patches) -> None:

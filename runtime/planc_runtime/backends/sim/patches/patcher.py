@@ -3,6 +3,7 @@
 import ctypes
 import functools
 import gc
+import os
 import sys
 from collections import defaultdict
 from collections.abc import Callable
@@ -55,6 +56,10 @@ class Patches:
                 value = _Unbound(value)
             self._replaced[id(original)] = (original, value)
             self.set(module, name, value)
+            # `shutil.copystat` asks this set whether it may call a function for a link.
+            if original in os.supports_follow_symlinks:
+                os.supports_follow_symlinks.add(value)
+                self._undo.callback(os.supports_follow_symlinks.discard, value)
 
     def defaults(self, function: Any) -> None:
         """Replace the patched functions among the default arguments of a function."""

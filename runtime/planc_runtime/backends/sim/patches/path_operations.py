@@ -211,7 +211,7 @@ def _unlinking(process: Process, path: Any, *, dir_fd: int | None = None) -> Fil
 def _rename(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
     old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
     new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
-    with process.host.disk.renaming(old, new):
+    with process.host.disk.receiving(old, new), process.host.disk.renaming(old, new):
         unlink_before_rename(old, new)
         real.rename(old, new, **dir_fds)
 
@@ -220,7 +220,7 @@ def _rename(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
 def _link(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
     old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
     new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
-    with process.host.disk.renaming(new):
+    with process.host.disk.receiving(old, new), process.host.disk.renaming(new):
         real.link(old, new, **dir_fds)
 
 

@@ -80,6 +80,8 @@ class Disk:
         self._rules: list[DiskRule] = []
         self._inodes: Inodes = {}
         self._entries = Entries()
+        self._outside: dict[Key, tuple[int, int] | None] = {}
+        """The stamp of a file outside this disk at its last sync, or None if it has had none."""
         self._stamps: dict[Key, tuple[int, int]] = {}
         """Size and modification time of each file when the node last started or ended."""
         self._running = False
@@ -184,6 +186,26 @@ class Disk:
         """Forget whatever had this inode number before."""
         self._inodes.pop(key_of(found), None)
         self.external.discard(key_of(found))
+
+    def written_outside(self, found: os.stat_result, *, is_synced: bool) -> None:
+        """Note a new or a synced file of another folder, which may yet be moved to this disk."""
+        self._outside[key_of(found)] = _stamp(found) if is_synced else None
+
+    @contextmanager
+    def receiving(self, old: str, new: str) -> Iterator[None]:
+        """Surround a rename or a link. What arrives from outside is durable only after a sync."""
+        arriving = tree(old) if self.holds(new) and not self.holds(old) else ()
+        unsynced = {
+            new + path.removeprefix(old): self._outside.get(key_of(found), ()) is None
+            for path, found in arriving
+            if stat.S_ISREG(found.st_mode) and self._outside.get(key_of(found)) != _stamp(found)
+        }
+        yield
+        for path, was_never_synced in unsynced.items():
+            if not was_never_synced:
+                self.note_unmodelled(f"it moved {os.path.basename(path)} there without a sync")
+            elif (file := self.touch(path, real.stat(path), trusted=True)) is not None:
+                file.arrived_unsynced()
 
     @contextmanager
     def renaming(self, *paths: str) -> Iterator[None]:

@@ -200,6 +200,8 @@ def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int
         number = real.open(path, flags, mode)
         is_new = found is None or is_nameless(flags)
         file = disk.created(number) if is_new else None
+        if is_new and file is None and not flags & os.O_DSYNC:
+            disk.written_outside(real.fstat(number), is_synced=False)
     if file is not None:
         file.modified = process.wall_now()
     elif (project := process.loop.project) and _is_data_in(project, resolved(number), disk):

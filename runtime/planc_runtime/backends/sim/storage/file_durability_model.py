@@ -73,6 +73,11 @@ class File:
         if self._reread_from is None or offset < self._reread_from:
             self._reread_from = offset
 
+    def arrived_unsynced(self) -> None:
+        """Record that the medium has none of the bytes of a file from another folder."""
+        self.durable, self._floor = Content(), 0
+        self.reread(0)
+
     def forget_writes(self) -> None:
         """Discard the recorded writes, because the file was changed in another way."""
         if self._writes:
