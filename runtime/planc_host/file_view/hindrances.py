@@ -3,6 +3,18 @@
 A simulation has a process of its own, so the list begins and ends with one run.
 """
 
+from enum import IntEnum
+
+
+class Interruption(IntEnum):
+    """Whether a signal has made a call fail with EINTR, only because planc has intercepted it."""
+
+    NONE = 0
+    POSSIBLE = 1
+    """A program gets such signals. The kernel reveals an interruption only at the next call."""
+    SEEN = 2
+
+
 _MOST = 3
 """One decides the verdict, and a load would add another with each request."""
 _met: dict[str, None] = {}

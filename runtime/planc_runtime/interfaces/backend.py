@@ -16,6 +16,7 @@ from pathlib import Path
 from random import Random
 from typing import TYPE_CHECKING, Any, Protocol, runtime_checkable
 
+from planc_host.file_view.hindrances import Interruption
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import (
@@ -446,8 +447,7 @@ class InterceptsFileCalls(Protocol):
     """A world that obeys `Settings.repairs_view`."""
 
     @property
-    def may_have_interrupted(self) -> bool:
-        """True if a program gets signals that make an intercepted call fail with EINTR."""
+    def interruption(self) -> Interruption: ...
 
 
 @runtime_checkable

@@ -229,3 +229,17 @@ def test_frequent_signals_fail_no_rename():
 """
     verdict, output = run_probe(body, "local", user=0)
     assert verdict == "passed", output
+
+
+def test_a_failure_that_no_interruption_explains_does_not_become_a_pass():
+    """The probe fails only while its calls are intercepted, as a rare bug might by chance."""
+    status = Path("/proc/self/status").read_text().splitlines()
+    (filters,) = (each for each in status if each.startswith("Seccomp_filters"))
+    body = f"""
+    signal.signal(signal.SIGALRM, lambda *_: None)
+    signal.setitimer(signal.ITIMER_REAL, 600, 600)
+    return {filters!r} in open("/proc/self/status").read()
+"""
+    verdict, output = run_probe(body, "local", user=0)
+    assert verdict == "inconclusive", output
+    assert "the scenario failed at first" in output

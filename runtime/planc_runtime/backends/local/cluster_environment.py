@@ -13,6 +13,7 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+from planc_host.file_view.hindrances import Interruption
 from planc_host.file_view.stale_views import stale_readers
 from planc_host.output_folders import JOURNALS
 from planc_host.polling import poll_async
@@ -161,9 +162,9 @@ class LocalWorld(InterceptedWorld):
         return found
 
     @property
-    def may_have_interrupted(self) -> bool:
+    def interruption(self) -> Interruption:
         """See `InterceptsFileCalls`."""
-        return self._supervisor.may_have_interrupted
+        return self._supervisor.interruption
 
     async def create_node(self, name: str, ports: dict[str, int]) -> LocalNode:
         return self.node(self.place(name, ports))

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+from planc_host.file_view.hindrances import Interruption
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.attempts import Attempt, Decision, ScenarioOutcome
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -23,6 +24,10 @@ lazy from planc_runtime.engine.summary.joint_summary import join
 _WITH_PLAIN_CALLS = (
     "the scenario was repeated without the repairs of planc's private view of the files, because "
     "a program's frequent signals can interrupt them; give its handlers SA_RESTART to avoid that"
+)
+_MAY_BE_FLAKY = (
+    "the scenario failed at first, and planc cannot tell whether a signal had interrupted a call "
+    "that its private view of the files intercepts"
 )
 
 # The other modules of this package are imported late, because most scenarios need none of them.
@@ -62,8 +67,14 @@ def _with_one_seed(config: ScenarioConfig) -> Decision[ScenarioOutcome]:
 
 def _with_fixed_faults(config: ScenarioConfig) -> Decision[ScenarioOutcome]:
     outcome = yield from _stress_and_declared(config)
-    if any(each.notes.needs_plain_calls for each in outcome.runs):
+    if interruption := max(each.notes.interruption for each in outcome.runs):
         config = replace(config, repairs_view=False)
+        if (
+            interruption is Interruption.POSSIBLE
+            and outcome.summary.verdict is ScenarioVerdict.FAILED
+        ):
+            doubting = replace(config.strategy, doubt_of_pass=_MAY_BE_FLAKY)
+            config = replace(config, options=replace(config.options, strategy=doubting))
         outcome = yield from _stress_and_declared(config)
         outcome = outcome.amended(remarks=[_WITH_PLAIN_CALLS, *outcome.summary.remarks])
     if is_judged(outcome.summary) and any(each.notes.needs_closer_look for each in outcome.runs):

@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 
+from planc_host.file_view.hindrances import Interruption
 from planc_runtime.engine.judge.run_results import RunResults
 from planc_runtime.engine.record.claims import Strength
 from planc_runtime.engine.record.entries import Comparable
@@ -143,8 +144,8 @@ class RunNotes:
     """The workloads whose load ended in an outage, which then got the whole patience."""
     explorations: list[tuple[float, float]] = field(default_factory=list)
     """The periods of `explore together`, whose trials break connections as faults do."""
-    needs_plain_calls: bool = False
-    """True if it has not passed, and the repairs of its view may have disturbed a program."""
+    interruption: Interruption = Interruption.NONE
+    """If it has not passed, whether the repairs of its view have disturbed a program."""
     needs_closer_look: bool = False
     """True if `explore together` has ended the run, because its writes may have jobs."""
     began_with_data: bool = False

@@ -346,7 +346,7 @@ class ScenarioOutcome:
             self.recorder.summary.verdict is ScenarioVerdict.PASSED,
         )
         if not has_passed and isinstance(world, InterceptsFileCalls):
-            self.recorder.notes.needs_plain_calls = world.may_have_interrupted
+            self.recorder.notes.interruption = world.interruption
         if not has_passed and isinstance(world, HasWeakerModes) and (weakness := world.weakness()):
             run_results.remark(weakness, leads=True)
         description.not_executed = [

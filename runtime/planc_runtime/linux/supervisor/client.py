@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 import planc_vocabulary
+from planc_host.file_view.hindrances import Interruption
 from planc_host.system_calls.resources import original_descriptor_limit
 from planc_runtime.errors import CannotRun
 from planc_runtime.linux.process.libc import watch_process
@@ -112,7 +113,7 @@ class SupervisorClient:
         """The first differences from a plain file system that programs have met."""
         self.repairs_view = False
         """True if the file calls that a view would refuse are intercepted and completed."""
-        self.may_have_interrupted = False
+        self.interruption = Interruption.NONE
         """True if a program gets signals that make such calls fail with EINTR."""
         self._loop = asyncio.get_running_loop()
         self._ready: asyncio.Future[None] = self._loop.create_future()
@@ -311,7 +312,7 @@ class SupervisorClient:
                 if len(self.hindrances) < _MOST_HINDRANCES:
                     self.hindrances[message["text"]] = None
             case "interruptible":
-                self.may_have_interrupted = True
+                self.interruption = max(self.interruption, Interruption(message["interruption"]))
             case "refused":
                 del self._incarnations[incarnation.key]
                 incarnation.started.set_exception(CannotRun(message["reason"]))

@@ -4,6 +4,7 @@ import os
 from collections.abc import Callable, Collection
 from typing import NamedTuple
 
+from planc_host.file_view.hindrances import Interruption
 from planc_host.file_view.layout import Layout
 from planc_host.file_view.repairs import Repairs
 from planc_host.system_calls import namespaces
@@ -41,7 +42,7 @@ class ViewWatch:
         self._broker, self._others, self._send = injector.broker, others, send
         self._names = syscall_sets.numbers(view.rules)
         self._signals = SignalWatch(self, "a program", coverage_flush.SIGNAL)
-        self._interruptions, self._has_warned = InterruptionWatch(), False
+        self._interruptions, self._reported = InterruptionWatch(), Interruption.NONE
         repairs = Repairs(*view, _processes, lambda text: send(event="hindered", text=text))
         ViewCalls(self._broker, repairs, injector.note_unsynced_arrival)
         if not view.layout.has_all_owners and os.geteuid():
@@ -51,8 +52,8 @@ class ViewWatch:
 
     def _screen(self, call: Call) -> None:
         """Keep the handlers of faults from seeing calls that they have not asked for."""
-        if program := self._interruptions.interrupted_program(call):
-            self.refuse_guard(program)
+        if self._interruptions.interrupted_program(call):
+            self._report(Interruption.SEEN)
         name = self._names.get(call.number)
         if any(e.call == name and e.concerns(call.arguments) for e in syscall_sets.SIGNALS):
             self._signals.allows(str(name), call.arguments, call.thread)
@@ -65,10 +66,13 @@ class ViewWatch:
         """A handler without a source of frequent signals says too little."""
 
     def refuse_guard(self, reason: str) -> bool:
-        if not self._has_warned:
-            self._has_warned = True
-            self._send(event="interruptible")
+        self._report(Interruption.POSSIBLE)
         return True
+
+    def _report(self, interruption: Interruption) -> None:
+        if interruption > self._reported:
+            self._reported = interruption
+            self._send(event="interruptible", interruption=int(interruption))
 
 
 def _processes() -> list[int]:
