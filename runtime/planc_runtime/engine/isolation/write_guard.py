@@ -9,6 +9,7 @@ import os
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 from typing import Any, NamedTuple
 from urllib.parse import unquote, urlsplit
 
@@ -19,7 +20,7 @@ from planc_host.private_home import PrivateHome
 from planc_host.system_calls.descriptors import path_of, resolved
 
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
-_working_directory = os.getcwd.__call__
+_working_directory = partial(os.getcwd)
 """The simulator replaces the references to `os.getcwd` itself."""
 
 
