@@ -13,8 +13,8 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import Any
 
-from planc_host.deferred_stops import INSISTENT
 from planc_host.system_calls.processes import STOP_SIGNALS
+lazy from planc_host.deferred_stops import INSISTENT
 
 _usual_handlers: dict[int, Any] = {}
 """It is empty unless signals are held."""

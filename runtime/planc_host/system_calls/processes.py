@@ -4,7 +4,7 @@ import os
 import signal
 import sys
 
-from planc_host.polling import poll
+lazy from planc_host.polling import poll
 
 KILL = 9
 """SIGKILL. Windows has no such signal, but passes its number to sessions on other hosts."""

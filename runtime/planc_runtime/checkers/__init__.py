@@ -14,13 +14,16 @@ from importlib import import_module
 from typing import Any, Protocol
 
 from planc_host.startup_tuning import CollectionsPaused
-from planc_runtime.checkers.budget import Budget, OutOfBudget
 from planc_runtime.history.history import History
-from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import checked_operations, is_stream_event, whole_flows
-from planc_vocabulary.final_read_properties import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
+lazy from planc_runtime.checkers.budget import Budget, OutOfBudget
 lazy from planc_runtime.checkers.stream_delivery import with_subscribers
 lazy from planc_runtime.history import Verdict
+lazy from planc_runtime.history.normalize import normalize_history
+lazy from planc_vocabulary.final_read_properties import (
+    NEED_FINAL_READS,
+    NEED_FINAL_READS_OF_EACH_NODE,
+)
 
 __all__ = [
     "HISTORY_CHECKS",

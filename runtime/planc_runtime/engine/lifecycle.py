@@ -31,7 +31,6 @@ from planc_runtime.engine.state.time_limit import TIMEOUT, TimeLimit
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
-from planc_runtime.engine.summary.early_endings import is_scenario_error, record_error
 from planc_runtime.engine.summary.outcome import ScenarioOutcome
 from planc_runtime.engine.summary.recorded_tokens import recorded_tokens
 from planc_runtime.engine.usercode.dispatcher import UserCode
@@ -63,6 +62,7 @@ lazy from planc_runtime.engine.explain.hang_traces import describe_hangs
 lazy from planc_runtime.engine.explain.hanging_nodes import hanging_nodes
 lazy from planc_runtime.engine.startup.environment_advice import environment_advice
 lazy from planc_runtime.engine.startup.project_remarks import add_remarks
+lazy from planc_runtime.engine.summary.early_endings import is_scenario_error, record_error
 lazy from planc_runtime.engine.watches.hand_back_check import check_hand_back
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.

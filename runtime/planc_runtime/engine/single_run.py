@@ -38,7 +38,6 @@ from planc_runtime.engine.startup.launch_settings import build_programs
 from planc_runtime.engine.state.known_mistakes import refuse_known_mistake, remember_openings
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.stopwatch import Stopwatch
-from planc_runtime.engine.summary.early_endings import Excluded, is_scenario_error, record_error
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.initial_summary import write_masked
 from planc_runtime.engine.wiring import assemble
@@ -67,6 +66,11 @@ lazy from planc_runtime.engine.coverage_measurement import CoverageMeasurement
 lazy from planc_runtime.engine.startup.withheld_builds import (
     forbidding_old_files,
     runs_code_outside,
+)
+lazy from planc_runtime.engine.summary.early_endings import (
+    Excluded,
+    is_scenario_error,
+    record_error,
 )
 
 

@@ -16,9 +16,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.calls.fanout import Fanout
-from planc_runtime.engine.calls.target_node_resolver import failing_over
 from planc_runtime.engine.control_hooks import ControlHooks, InvariantCheck
-from planc_runtime.engine.judge.conditions import after_bound, ended_early, judge_condition
 from planc_runtime.engine.monitor.absences import Absences
 from planc_runtime.engine.monitor.condition_sampler import (
     Quiet,
@@ -48,7 +46,6 @@ from planc_runtime.faults.statement_completion_tracker import lasted_enough
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.exchange import QuotingError, RequestFailed
 from planc_runtime.plan.expressions.call_conditions import CallCondition
-from planc_runtime.plan.expressions.call_results import per_node
 from planc_runtime.plan.expressions.expr import AsyncExpr, Qualified, describe, subexpressions
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.expectations import judges_load
@@ -56,12 +53,15 @@ from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
 from planc_runtime.results.summary import PartSummary, Reason
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
+lazy from planc_runtime.engine.calls.target_node_resolver import failing_over
+lazy from planc_runtime.engine.judge.conditions import after_bound, ended_early, judge_condition
 lazy from planc_runtime.engine.monitor.condition_observation_coverage import (
     describe_visibility,
     unseen_role,
     visible_times,
 )
 lazy from planc_runtime.engine.monitor.role_readings import describe_roles
+lazy from planc_runtime.plan.expressions.call_results import per_node
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.calls.dead_nodes import DeadNodes

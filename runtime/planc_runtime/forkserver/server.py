@@ -65,6 +65,12 @@ PRELOADED = (
     "planc_runtime.results.failure_points",
     "planc_runtime.results.merge",
     "planc_runtime.forkserver.single_scenario_runner",
+    # The engine imports these lazily, but most sessions or each failed trial would need them.
+    "planc_runtime.engine.calls.target_node_resolver",
+    "planc_runtime.engine.judge.conditions",
+    "planc_runtime.engine.summary.early_endings",
+    "planc_runtime.plan.expressions.call_results",
+    "planc_runtime.results.failure_text",
     # `planc mutate --controls` starts a session for each defect, and a hunt for each trial.
     "planc_runtime.mutate.wiring",
     "planc_runtime.hunt.trial_strategy",

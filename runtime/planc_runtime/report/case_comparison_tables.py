@@ -19,9 +19,9 @@ from planc_runtime.interfaces.text_conversion import scalar_text
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
 from planc_runtime.results.json_record import Record
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
-from planc_vocabulary.common_prefix import common_prefix_length
 from planc_vocabulary.phrases import plural, shorten
 lazy from planc_runtime.interfaces.unit_formatting import show, show_literal
+lazy from planc_vocabulary.common_prefix import common_prefix_length
 
 ROWS = 100
 """The maximum number of rows. The other cases appear in the scenarios' own summaries."""

@@ -20,7 +20,6 @@ from planc_host.text_sanitizer import sanitize
 from planc_runtime.history.verdict import Concern
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, idle_faults, in_short
-from planc_runtime.results.account_rows import faults_in_brief
 from planc_runtime.results.detection_power import power_of
 from planc_runtime.results.failure_text import stories_of
 from planc_runtime.results.junit_xml_serializer import junit_document, suite_element
@@ -28,6 +27,7 @@ from planc_runtime.results.manifest import DID_NOT_RUN, GATES_JUNIT
 from planc_runtime.results.part_verdicts import has_result_of_its_own, part_results
 from planc_runtime.results.quality_gate_results import Gate, GateResults, GateVerdict
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+lazy from planc_runtime.results.account_rows import faults_in_brief
 
 
 def render(plan: PlanReport) -> str:

@@ -4,9 +4,9 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from planc_host.path_containment import is_below
 from planc_runtime.results.scenario_coverage import FileCoverage, Omission, OmissionKind
 from planc_vocabulary.phrases import first_few
+lazy from planc_host.path_containment import is_below
 lazy from planc_runtime.results.percentages import percent
 
 REST = "."

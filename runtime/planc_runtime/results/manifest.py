@@ -16,11 +16,11 @@ from pydantic import Field
 
 from planc_formats.migrations import MANIFESTS
 from planc_host.atomic_files import write_atomically
-from planc_host.written_files.changes import remove_listed
 from planc_runtime.results import quality_gate_results
 from planc_runtime.results.json_record import Record, find_record, write_record
 from planc_runtime.results.write_errors import check_writable, explain_write_errors
 from planc_vocabulary.format_versions import RUN
+lazy from planc_host.written_files.changes import remove_listed
 
 FILE_NAME = "run.json"
 SOURCES = "sources.json"

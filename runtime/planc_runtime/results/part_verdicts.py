@@ -7,10 +7,10 @@ exits, decides only the verdict of the whole scenario.
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from planc_runtime.results.failure_text import failures_of
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.summary import PartSummary, ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
+lazy from planc_runtime.results.failure_text import failures_of
 
 
 class PartResult(NamedTuple):

@@ -17,7 +17,7 @@ from planc_host.output_folders import CERTIFICATES, MAX_NAME_LENGTH, WORKING_FIL
 from planc_runtime.results.masked_files import mask_folder
 from planc_runtime.results.masked_names import MaskedNames
 from planc_runtime.results.redaction import Redactor
-from planc_vocabulary.tls_file_names import FILES
+lazy from planc_vocabulary.tls_file_names import FILES
 
 CHANGES = "changed-paths.jsonl"
 """The file of a scenario that says how to restore what `make_portable` has changed."""

@@ -15,7 +15,7 @@ from collections.abc import Collection, Iterator
 from itertools import accumulate, compress, count
 from typing import Literal
 
-from planc_vocabulary.common_prefix import common_prefix_length
+lazy from planc_vocabulary.common_prefix import common_prefix_length
 
 type Range = tuple[int, int]
 

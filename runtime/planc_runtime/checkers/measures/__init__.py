@@ -8,7 +8,7 @@ in `checkers.measures.interval_comparison`; its `value` is for tables and trends
 `engine.judge.overload_correction` evaluates each measure again for a busy host.
 """
 
-from planc_runtime.checkers.measures.evaluate import better_when, counted, measure, sampled
-from planc_runtime.checkers.measures.measurement import Measurement
+lazy from planc_runtime.checkers.measures.evaluate import better_when, counted, measure, sampled
+lazy from planc_runtime.checkers.measures.measurement import Measurement
 
 __all__ = ["Measurement", "better_when", "counted", "measure", "sampled"]

@@ -15,8 +15,8 @@ from enum import StrEnum
 from functools import lru_cache
 from math import comb, inf, isinf, nan
 
-from planc_runtime.checkers.measures.interval_comparison import Bounds, decide
 from planc_runtime.history.verdict import Result
+lazy from planc_runtime.checkers.measures.interval_comparison import Bounds, decide
 
 CONFIDENCE = 0.95
 MAX_BLOCKS = 20

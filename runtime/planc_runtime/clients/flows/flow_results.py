@@ -10,6 +10,8 @@ from planc_runtime.plan.values.scope import response_name
 from planc_vocabulary.flow_errors import SUCCEEDED_FIELD, TIMED_OUT_FIELD, AcceptedErrors
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
 
+READ_ONLY = frozenset({"read", "read_all", "contains"})
+"""The verbs whose requests change nothing."""
 _RESPONSES = frozenset(ReplyClass) - UNANSWERED - {ReplyClass.LOGIN_FAILED}
 _ACCEPTED: Mapping[AcceptedErrors, frozenset[ReplyClass]] = {
     "none": frozenset(),

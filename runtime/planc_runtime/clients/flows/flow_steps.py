@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import Any, NamedTuple
 
+from planc_runtime.clients.flows.flow_results import READ_ONLY
 from planc_runtime.clients.outcome import ACCEPTED, build_reply, class_of_unreadable
 from planc_runtime.clients.spec import (
     Arguments,
@@ -47,8 +48,6 @@ from planc_runtime.plan.values.value_range_checks import GrowthCheck
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 
-READ_ONLY = frozenset({"read", "read_all", "contains"})
-"""The verbs whose requests change nothing."""
 _CONTINUES = SUCCEEDED | {ReplyClass.REDIRECTED}
 _NO_KEY = (ReplyClass.NOT_FOUND, ReplyClass.ABSENT)
 _ACCEPTED = Reply(Outcome.UNKNOWN, error="202", error_class=ReplyClass.ACCEPTED)

@@ -12,7 +12,7 @@ from typing import Any
 
 from planc_formats.grpc import messages, schema
 from planc_runtime.clients.errors import NoResponse, NotSent, Rejected, Unsendable
-from planc_runtime.clients.flows.flow_steps import READ_ONLY
+from planc_runtime.clients.flows.flow_results import READ_ONLY
 from planc_runtime.clients.grpc.call import (
     MAX_BUFFERED,
     BrokenResponse,

@@ -8,7 +8,6 @@ from planc_runtime.engine.attempts import Attempt, Decision, ScenarioOutcome
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.seed_choice import has_earlier_seed
 from planc_runtime.engine.strategy import OnlyRun
-from planc_runtime.engine.summary.early_endings import record_failed_clean_up
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, is_judged
@@ -19,6 +18,7 @@ lazy from planc_runtime.engine.attempts import repetitions
 lazy from planc_runtime.engine.attempts.further_seeds import with_further_seeds
 lazy from planc_runtime.engine.attempts.neighbouring_steps import with_neighbouring_steps
 lazy from planc_runtime.engine.attempts.repetitions import with_pairs, without_usual_refusals
+lazy from planc_runtime.engine.summary.early_endings import record_failed_clean_up
 lazy from planc_runtime.engine.summary.joint_summary import join
 
 _WITH_PLAIN_CALLS = (

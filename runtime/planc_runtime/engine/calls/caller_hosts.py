@@ -3,7 +3,6 @@
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.nodes.topology import TESTER, Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
@@ -11,7 +10,8 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.plan.expressions.expr import describe, value_of
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.nodeset import NodeSet
-from planc_vocabulary.host_name_pattern import HOST_HELP, HOST_NAME
+lazy from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
+lazy from planc_vocabulary.host_name_pattern import HOST_HELP, HOST_NAME
 
 
 @dataclass(frozen=True, slots=True)

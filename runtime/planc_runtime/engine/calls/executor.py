@@ -14,11 +14,9 @@ from typing import Any, NamedTuple, cast
 from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.connect import connect
-from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.errors import NoResponse as NoAnswer
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.exchange_text import content_of, exchange_of
-from planc_runtime.clients.flows.flow_steps import flow_steps
 from planc_runtime.clients.http.cookies import CookieJar
 from planc_runtime.clients.http.encoder import InvalidRequest
 from planc_runtime.clients.request_text import step_exchange
@@ -29,7 +27,6 @@ from planc_runtime.clients.tcp.connection import host_port
 from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
-from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, FAILOVER, wait_for_nodes
 from planc_runtime.engine.clients.call_recording import log_call, record_call, track_call
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
@@ -64,10 +61,17 @@ from planc_runtime.plan.values.excerpts import excerpt
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.rolled_back import FLUSH
+lazy from planc_runtime.clients.error_hints import suggest_fix
+lazy from planc_runtime.clients.flows.flow_steps import flow_steps
 lazy from planc_runtime.clients.http.step_client import send
 lazy from planc_runtime.engine.calls.call_clauses import CLAUSES
 lazy from planc_runtime.engine.calls.form_submission import is_submitted
 lazy from planc_runtime.engine.calls.sql_interleaving_runner import play
+lazy from planc_runtime.engine.calls.target_node_resolver import (
+    DEFAULT_NODES,
+    FAILOVER,
+    wait_for_nodes,
+)
 
 
 class _PoolKey(NamedTuple):

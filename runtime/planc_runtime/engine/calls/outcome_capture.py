@@ -5,7 +5,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.calls.executor import CallExecutor, NoResponse
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
@@ -19,6 +18,7 @@ from planc_runtime.plan.declarations.requests import NOTHING
 from planc_runtime.plan.expressions.call_conditions import CallOutcome
 from planc_runtime.plan.statements.actions import Step
 from planc_runtime.plan.values.value_formatting import show
+lazy from planc_runtime.clients.error_hints import suggest_fix
 lazy from planc_runtime.clients.sql.transport import is_syntax_error
 lazy from planc_runtime.engine.calls.rejection_evidence import RejectionEvidence
 lazy from planc_runtime.engine.calls.unsent_call_detection import NOT_FOUND, why_unsent

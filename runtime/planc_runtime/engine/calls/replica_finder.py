@@ -3,7 +3,6 @@
 from dataclasses import dataclass, replace
 
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
-from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 from planc_runtime.engine.clients.factory import ClientFactory, may_choose_node, served_by
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
@@ -14,6 +13,7 @@ from planc_runtime.plan.expressions.node_targets import nodes_in
 from planc_runtime.plan.statements.actions import Step
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.nodeset import NodeSet
+lazy from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 
 
 @dataclass(frozen=True, slots=True)

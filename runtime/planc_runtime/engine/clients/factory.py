@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any
 from planc_host.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, STAND_INS
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.http.request import HttpRequest
-from planc_runtime.clients.login.shared_login import SharedLogin
 from planc_runtime.clients.request_text import built_text, credentials_among
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.prepared_requests import (
@@ -59,6 +58,7 @@ from planc_runtime.plan.values.excerpts import excerpt
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.port_selection import declares, having_port, port_number
 lazy from planc_runtime.clients.credentials import logins_of
+lazy from planc_runtime.clients.login import shared_login
 lazy from planc_runtime.clients.login.http_auth import Login, TokenAuthTransport
 lazy from planc_runtime.clients.login.shared_login_transport import LoginUse, SharedLoginTransport
 lazy from planc_runtime.clients.redis.transport import RedisTransport
@@ -70,6 +70,7 @@ lazy from planc_runtime.engine.clients.program_binding import program_transport
 lazy from planc_runtime.engine.clients.sent_operations import is_read
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
+    from planc_runtime.clients.login.shared_login import SharedLogin
     from planc_runtime.clients.routing.hang_ups import HangUps
     from planc_runtime.engine.clients.earlier_data import EarlierData
 
@@ -203,7 +204,7 @@ class ClientFactory:
         key = token.client, token.operation, repr(arguments)
         if key not in self.shared_logins:
             spec, rng = self.client_spec(token.client), context.rng("login", token.client.name)
-            self.shared_logins[key] = SharedLogin(
+            self.shared_logins[key] = shared_login.SharedLogin(
                 spec, token.operation, arguments, context.now, rng
             )
 

@@ -8,8 +8,7 @@ from random import Random
 from typing import Any
 
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.flows.flow_results import ResultUse
-from planc_runtime.clients.flows.flow_steps import READ_ONLY
+from planc_runtime.clients.flows.flow_results import READ_ONLY, ResultUse
 from planc_runtime.clients.spec import (
     BoundStep,
     CallStep,

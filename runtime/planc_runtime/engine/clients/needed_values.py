@@ -7,7 +7,7 @@ with `or none`, or reads a key, which may be absent.
 from collections.abc import Iterable
 from typing import Any
 
-from planc_runtime.clients.flows.flow_steps import READ_ONLY
+from planc_runtime.clients.flows.flow_results import READ_ONLY
 from planc_runtime.plan.declarations.entities import Client, Operation
 from planc_runtime.plan.declarations.flows import Flow, FlowCall, FlowLet
 from planc_runtime.plan.declarations.requests import Http

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from planc_runtime.clients.flows.flow_steps import READ_ONLY
+from planc_runtime.clients.flows.flow_results import READ_ONLY
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.operation import Operation

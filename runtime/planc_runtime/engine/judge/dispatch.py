@@ -7,7 +7,6 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.engine.judge.combinators import OPPOSITE, best, negated, worst
-from planc_runtime.engine.judge.conditions import judge_condition
 from planc_runtime.engine.judge.durability import DurabilityCheck
 from planc_runtime.engine.judge.exposure import exposed
 from planc_runtime.engine.judge.fault_evidence import with_unserved_faults
@@ -38,6 +37,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_vocabulary.final_read_properties import OF_FINAL_STATE
 from planc_vocabulary.result_kinds import ResultKind
 lazy from planc_runtime.engine.judge.baseline_comparison import judge_regression
+lazy from planc_runtime.engine.judge.conditions import judge_condition
 lazy from planc_runtime.engine.judge.cross_service import judge_across_services
 lazy from planc_runtime.engine.judge.explorations import judge_exploration
 lazy from planc_runtime.engine.judge.flows import judge_flows

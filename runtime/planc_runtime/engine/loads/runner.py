@@ -9,7 +9,6 @@ from typing import Any
 from planc_host.system_calls.processes import FORKS_ANY_WORK
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.clients.spec import Endpoint
-from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.loads.flow_expectations import (
@@ -39,6 +38,7 @@ from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_vocabulary import limits
 from planc_vocabulary.scenario_runs import Run
+lazy from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 lazy from planc_runtime.engine.clients.forgotten_keys import mark_forgotten_keys
 lazy from planc_runtime.engine.loads.divisions import DivisionWatcher
 lazy from planc_runtime.engine.loads.flow_claims import FlowClaims

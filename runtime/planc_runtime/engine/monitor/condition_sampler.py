@@ -12,7 +12,6 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.exchange import Exchange, Quote, examples_of
 from planc_runtime.plan.declarations.entities import Cluster
 from planc_runtime.plan.expressions.call_conditions import CallCondition, CallOutcome
-from planc_runtime.plan.expressions.call_results import quotes_in
 from planc_runtime.plan.expressions.compound_expr import Both, Call, Either, Negate
 from planc_runtime.plan.expressions.expr import (
     AsyncExpr,
@@ -32,7 +31,6 @@ from planc_runtime.plan.expressions.node_targets import (
     Leader,
     OneNode,
 )
-from planc_runtime.plan.expressions.truth import describe_left_out, is_true
 from planc_runtime.plan.functions.builtin_functions import CountBy, LogOf, StatusOf
 from planc_runtime.plan.values.evaluation_errors import (
     Incomparable,
@@ -48,6 +46,8 @@ from planc_runtime.plan.values.nodeset import Each, NodeSet
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_formatting import show
 lazy from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
+lazy from planc_runtime.plan.expressions.call_results import quotes_in
+lazy from planc_runtime.plan.expressions.truth import describe_left_out, is_true
 lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 
 

@@ -6,7 +6,6 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from planc_runtime.engine.nodes.log_tail import LogEnd, excerpt, last_lines, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.record.entries import ExitCircumstances, NearbyFault, ObservedExit
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -21,6 +20,7 @@ from planc_runtime.results.summary import ExitSummary
 from planc_vocabulary.implied_checks import exit_permission
 lazy from planc_runtime.checkers.log_traceback_parser import exception_name
 lazy from planc_runtime.engine.judge.exits import GRACE_PERIOD, cause_of
+lazy from planc_runtime.engine.nodes.log_tail import LogEnd, excerpt, last_lines, read_end
 
 _SYMPTOM_LINES = 15
 """The lines in which an exception names the symptom. Saved findings depend on this number."""

@@ -14,9 +14,9 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.plan.declarations.entities import Client
 from planc_runtime.plan.expressions.expr import ErrorExpr
-from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, FILES
 lazy from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
 lazy from planc_runtime.clients.tls.public_authorities import trusted_certificates
+lazy from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, FILES
 
 SECRET = 0o600
 PROBE_NAME = "planc"

@@ -7,16 +7,12 @@ import shlex
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_host.polling import poll_async
 from planc_runtime.backends.catalog import traits_of
-from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.http.body import fields_of
 from planc_runtime.engine.nodes.http_request_builder import describe_request, quoted
-from planc_runtime.engine.nodes.log_tail import excerpt, first_error, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
 from planc_runtime.engine.nodes.restart_state import UNPROBED_START
-from planc_runtime.engine.nodes.start_report import command_of, describe_start
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.probes.node_commands import NodeCommands, probe_fields
@@ -49,6 +45,10 @@ from planc_runtime.plan.values.patterns import python_pattern
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.additions import Added
 from planc_vocabulary.grpc_statuses import HEALTH_CHECK
+lazy from planc_host.polling import poll_async
+lazy from planc_runtime.clients.error_hints import suggest_fix
+lazy from planc_runtime.engine.nodes.log_tail import excerpt, first_error, read_end
+lazy from planc_runtime.engine.nodes.start_report import command_of, describe_start
 lazy from planc_runtime.engine.probes import grpc_probe
 
 PAUSE = 0.02

@@ -5,7 +5,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
@@ -20,7 +19,8 @@ from planc_runtime.plan.expressions.expr import NamedValue
 from planc_runtime.plan.statements.actions import Action
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.nodeset import NodeSet
-from planc_runtime.results.failure_text import exchange_rows
+lazy from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
+lazy from planc_runtime.results.failure_text import exchange_rows
 
 AFTER_READY_TIMEOUT = 600.0
 """The time limit of these steps in seconds. The scenario's own timeout has not started yet."""

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import program_of
-from planc_runtime.engine.nodes.start_report import describe_start
 from planc_runtime.engine.nodes.template_rendering import commands_in, render_argv
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.node_commands import NodeCommands
@@ -26,6 +25,7 @@ from planc_runtime.interfaces.backend import HasImages
 from planc_runtime.plan.declarations.lifecycle_settings import Dependency
 from planc_runtime.plan.values.excerpts import excerpt, long_excerpt
 from planc_runtime.plan.values.scope import Scope
+lazy from planc_runtime.engine.nodes.start_report import describe_start
 lazy from planc_runtime.interfaces.node_commands import Unmeasured
 lazy from planc_runtime.interfaces.setups import Reuse, SetupStep
 

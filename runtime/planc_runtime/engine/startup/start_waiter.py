@@ -10,13 +10,13 @@ from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits, describe_exit
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.restart_state import STABLE, UNPROBED_START
-from planc_runtime.engine.nodes.start_report import describe_start
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StartTimedOut, StepFailed
 from planc_runtime.interfaces.images import ImageProgress
+lazy from planc_runtime.engine.nodes.start_report import describe_start
 
 NOTICE_AFTER = 15.0
 """The seconds of start-up after which the awaited nodes are named."""

@@ -22,10 +22,8 @@ from planc_runtime.engine.statements.value_evaluator import ValueEvaluator
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor, evidence
 from planc_runtime.errors import Inconclusive, Overloaded, StepFailed
 from planc_runtime.plan.expressions.call_conditions import CallCondition
-from planc_runtime.plan.expressions.call_results import MultiNodeResult
 from planc_runtime.plan.expressions.compound_expr import Call
 from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe, prefetch, subexpressions
-from planc_runtime.plan.expressions.truth import is_true
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.actions import At, Step
 from planc_runtime.plan.statements.expectations import judges_load
@@ -33,6 +31,8 @@ from planc_runtime.plan.statements.status_reads import status_reads
 from planc_runtime.plan.statements.variables import Assignment
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
+lazy from planc_runtime.plan.expressions.call_results import MultiNodeResult
+lazy from planc_runtime.plan.expressions.truth import is_true
 
 _SHORTEST_ROUND = 0.001
 """Seconds that a round of `repeat until` takes at least, so that simulated time reaches its end."""

@@ -15,7 +15,6 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expressions.call_conditions import CallCondition
-from planc_runtime.plan.expressions.call_results import DataResult, MultiNodeResult
 from planc_runtime.plan.expressions.compound_expr import Both, Negate
 from planc_runtime.plan.expressions.expr import Binary, Expr, NamedValue, Var, subexpressions
 from planc_runtime.plan.statements.cross_service import Agrees, Appears
@@ -33,6 +32,7 @@ from planc_runtime.plan.statements.expectations import (
     has_measure,
 )
 from planc_vocabulary.measures import ERROR_MEASURES, MEASURES
+lazy from planc_runtime.plan.expressions.call_results import DataResult, MultiNodeResult
 
 SERVED = frozenset(row.label for row in MEASURES.values() if row.better == "higher")
 """Measures that grow with the amount of service."""

@@ -13,7 +13,6 @@ from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from planc_runtime.engine.clients.sent_operations import is_read
-from planc_runtime.engine.judge.conditions import judge_condition
 from planc_runtime.engine.monitor.condition_sampler import (
     Quiet,
     Sample,
@@ -33,6 +32,7 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.actions import Step
 from planc_runtime.plan.statements.variables import keeps_values
 from planc_vocabulary.faults import FREEZING, PARTITIONS
+lazy from planc_runtime.engine.judge.conditions import judge_condition
 
 _REAL_WATCH, _SIMULATED_WATCH = 3.0, 5.0
 """The seconds from the start of a fault in which it may still be felt for the first time."""

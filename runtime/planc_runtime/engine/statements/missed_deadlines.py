@@ -11,7 +11,6 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
-from planc_runtime.engine.judge.conditions import EXTENDED_BY
 from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.monitor.condition_sampler import is_plain
 from planc_runtime.engine.record.entries import Aftermath
@@ -25,6 +24,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.statements.variables import keeps_values
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.result_kinds import ResultKind
+lazy from planc_runtime.engine.judge.conditions import EXTENDED_BY
 
 _MIN_SIMULATED, _MIN_REAL = 20.0, 5.0
 """Seconds. Between these and the longest overtime, the extra time equals the bound."""

@@ -9,7 +9,6 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
-from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.recorder import Recorder
@@ -25,6 +24,7 @@ from planc_runtime.plan.statements.actions import Step
 from planc_runtime.plan.statements.status_reads import named_nodes, parts_of, status_reads
 from planc_runtime.plan.values.nodeset import NodeView
 from planc_runtime.results.progress_messages import Phase
+lazy from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 
 
 class _Use(NamedTuple):

@@ -12,7 +12,6 @@ from typing import Any, NamedTuple
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
-from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
 from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.judge.findings import Finding
@@ -60,12 +59,6 @@ from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.interfaces.exchange import RequestFailed, examples_in
 from planc_runtime.plan.declarations.requests import NOTHING
 from planc_runtime.plan.expressions.call_conditions import UNSENT_HELP, CallCondition
-from planc_runtime.plan.expressions.call_results import (
-    AbsentResult,
-    DataResult,
-    MultiNodeResult,
-    UnsentResult,
-)
 from planc_runtime.plan.expressions.expr import CallResult, Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.actions import Step
@@ -81,10 +74,17 @@ from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
+lazy from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 lazy from planc_runtime.engine.calls.unsent_call_detection import why_unsent
 lazy from planc_runtime.engine.judge.measures import counted_errors
 lazy from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
 lazy from planc_runtime.engine.watches.leak_checks import LeakChecks
+lazy from planc_runtime.plan.expressions.call_results import (
+    AbsentResult,
+    DataResult,
+    MultiNodeResult,
+    UnsentResult,
+)
 
 
 class _Expectation(NamedTuple):

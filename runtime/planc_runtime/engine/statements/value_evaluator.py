@@ -11,7 +11,6 @@ from planc_runtime.engine.statements.starting_nodes import StartingNodes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
 from planc_runtime.interfaces.exchange import RequestFailed
-from planc_runtime.plan.expressions.call_results import MultiNodeResult, quotes_in
 from planc_runtime.plan.expressions.expr import (
     ErrorExpr,
     Expr,
@@ -31,6 +30,7 @@ from planc_runtime.plan.values.cell_texts import texts_at
 from planc_runtime.plan.values.evaluation_errors import Missing, Undecided, WrongItems, WrongType
 from planc_runtime.plan.values.nodeset import NodeSet, NodeView
 from planc_runtime.plan.values.scope import Scope
+lazy from planc_runtime.plan.expressions.call_results import MultiNodeResult, quotes_in
 lazy from planc_runtime.plan.expressions.loop_items import loop_items
 
 

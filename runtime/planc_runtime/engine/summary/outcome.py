@@ -15,7 +15,6 @@ from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, POLLED_TIMES
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
-from planc_runtime.engine.nodes.start_report import describe_early_exit
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.record.claims import Strength
 from planc_runtime.engine.record.entries import Closed, Stopped
@@ -26,7 +25,6 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.summary.builder import summarize
-from planc_runtime.engine.summary.early_endings import record_skip
 from planc_runtime.engine.summary.load_errors import (
     count_errors,
     count_turned_away,
@@ -46,7 +44,6 @@ from planc_runtime.interfaces.backend import (
 )
 from planc_runtime.interfaces.external_nodes import HasOtherLogs, PodNode
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.results.failure_text import LISTED, by_statement, failure_text, failures_of
 from planc_runtime.results.part_verdicts import judge_parts
 from planc_runtime.results.summary import (
     ExpectationSummary,
@@ -66,8 +63,11 @@ lazy from planc_runtime.engine.evidence.lost_answers import discount_unsent_requ
 lazy from planc_runtime.engine.explain.expected_exits import describe_expected_exits
 lazy from planc_runtime.engine.explain.story_details import Period, StoryDetails
 lazy from planc_runtime.engine.explain.violation_log_lines import lines_near
+lazy from planc_runtime.engine.nodes.start_report import describe_early_exit
+lazy from planc_runtime.engine.summary.early_endings import record_skip
 lazy from planc_runtime.engine.summary.leftover_data import began_with_data
 lazy from planc_runtime.engine.watches.replaced_pods import untested_replacements
+lazy from planc_runtime.results.failure_text import LISTED, by_statement, failure_text, failures_of
 
 _EXPLAINED = 3
 """The number of violations for which the logs are searched."""

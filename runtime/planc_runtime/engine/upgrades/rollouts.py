@@ -7,7 +7,6 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from planc_host.polling import poll_async
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import plain, render_template, render_templates
 from planc_runtime.engine.nodes.topology import Topology
@@ -23,6 +22,7 @@ from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, indeterminate
 from planc_runtime.interfaces.targets import PodChange, RollsOut
 from planc_runtime.plan.statements.upgrades import Upgrade, Version
+lazy from planc_host.polling import poll_async
 lazy from planc_runtime.engine.startup.target_rendering import render_release
 
 _FOLLOW_TIMEOUT = 10.0

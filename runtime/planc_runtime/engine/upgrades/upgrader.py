@@ -13,7 +13,6 @@ from functools import partial
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.node_version import NodeVersion
-from planc_runtime.engine.nodes.start_report import describe_start
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.startup.start_order import clusters_in
 from planc_runtime.engine.startup.start_waiter import StartWaiter
@@ -35,6 +34,7 @@ from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, i
 from planc_runtime.plan.statements.actions import Action
 from planc_runtime.plan.statements.upgrades import Upgrade, upgrades_in
 from planc_vocabulary.faults import HEALED_BY_START, VERSION_CHANGES
+lazy from planc_runtime.engine.nodes.start_report import describe_start
 
 Replacements = Mapping[ClusterNode, NodeVersion]
 _HEAL_TIMEOUT = 30.0

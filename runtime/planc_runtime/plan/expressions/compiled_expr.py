@@ -36,8 +36,8 @@ from planc_runtime.plan.expressions.expr import (
 from planc_runtime.plan.values.cell_texts import CELL_TEXTS
 from planc_runtime.plan.values.scope import Scope, SystemView
 from planc_runtime.plan.values.value_formatting import as_text
-from planc_vocabulary.repeated_messages import Repeated
 from planc_vocabulary.scenario_facts import LATENCY_FIELD
+lazy from planc_vocabulary.repeated_messages import Repeated
 
 Names = Any
 """A mapping from names to values, or a tuple of values; see `ExprCompiler.positions`."""

@@ -20,13 +20,6 @@ from planc_runtime.plan.expressions.expr import (
     subexpressions,
     value_of,
 )
-from planc_runtime.plan.expressions.truth import (
-    LIST_CONDITIONS,
-    checked_list,
-    either_is,
-    is_true,
-    require_each_node,
-)
 from planc_runtime.plan.expressions.written_cells import inserted_text, inserted_value
 from planc_runtime.plan.values.cell_texts import as_typed, texts_at
 from planc_runtime.plan.values.evaluation_errors import (
@@ -42,6 +35,13 @@ from planc_runtime.plan.values.nodeset import flat
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_formatting import show
+lazy from planc_runtime.plan.expressions.truth import (
+    LIST_CONDITIONS,
+    checked_list,
+    either_is,
+    is_true,
+    require_each_node,
+)
 
 _OF_ITEMS = frozenset({"sorted", "min", "max", "sum"})
 _OF_TEXT = frozenset({"str", "text", "base64", "url_encode", "crlf", "unescape", "unique_key"})

@@ -35,7 +35,6 @@ from planc_runtime.plan.expressions.expr import (
     subexpressions,
     value_of,
 )
-from planc_runtime.plan.expressions.truth import Truths, is_true
 from planc_runtime.plan.values.comparisons import LONG_LIST, with_type
 from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, WrongType
 from planc_runtime.plan.values.nodeset import Each, NodeSet, Requests, flat
@@ -50,6 +49,7 @@ lazy from planc_runtime.plan.expressions.loop_analysis import (
     selecting_equality,
 )
 lazy from planc_runtime.plan.expressions.loop_items import loop_items
+lazy from planc_runtime.plan.expressions.truth import Truths, is_true
 lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 lazy from planc_runtime.plan.values.list_index import without_unequal
 
