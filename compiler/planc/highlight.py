@@ -38,7 +38,7 @@ def _at_line_start(*roles: str) -> str:
 
 
 def _mid_line(*roles: str) -> words:
-    listed = [word for role in roles for word in _KEYWORDS[role]]
+    listed = [*_KEYWORDS[role] for role in roles]
     return words(listed, prefix=_WORD_START, suffix=_NOT_A_NAME)
 
 

@@ -26,5 +26,5 @@ _TERM = re.compile(rf"`[^`]*`|(?<![\w./-])({'|'.join(_MEANINGS)})s?\b(?![./-]\w)
 
 def explain_terms(texts: Iterable[str]) -> list[str]:
     """Return one line for each term that occurs in the texts."""
-    used = {term for text in texts for term in _TERM.findall(text)}
+    used = {*_TERM.findall(text) for text in texts}
     return [f'"{term}": {meaning}' for term, meaning in _MEANINGS.items() if term in used]

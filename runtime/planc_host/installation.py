@@ -74,7 +74,7 @@ def _move_advice(project: Path) -> str:
     if version and tuple(map(int, version[:2])) < _OLDEST_PYTHON:
         return ""
     asked = (each for each in _receipt().get("requirements", ()) if each["name"] == _PLANC)
-    extras = [extra for each in asked for extra in each.get("extras", ())]
+    extras = [*each.get("extras", ()) for each in asked]
     planc = _installed_requirement(_PLANC, extras) or "PATH_OF_PLANC"
     command = install_command([planc], into=project)
     return f"install planc in the project's with `{command}`, and run {scripts(project) / _PLANC}"

@@ -151,7 +151,7 @@ def in_environment(name: str, environment: Path | None) -> bool:
     """Return whether a virtual environment has a module, perhaps for another version of Python."""
     top = glob.escape(name.partition(".")[0])
     folders = site_packages(environment) if environment else []
-    for file in [each for site in folders for each in site.glob("*.pth")]:
+    for file in [*site.glob("*.pth") for site in folders]:
         # An editable installation lists its folder there.
         with suppress(OSError, ValueError):
             folders += (file.parent / line for line in file.read_text("utf-8").splitlines() if line)

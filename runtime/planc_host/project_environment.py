@@ -81,7 +81,7 @@ def scripts(environment: Path) -> Path:
 def site_packages(environment: Path) -> list[Path]:
     """Return the folders of installed packages, whatever the version of Python is."""
     patterns = ("lib/*/site-packages", "Lib/site-packages")
-    return [each for pattern in patterns for each in sorted(environment.glob(pattern))]
+    return [*sorted(environment.glob(pattern)) for pattern in patterns]
 
 
 def _has_python(environment: Path) -> bool:

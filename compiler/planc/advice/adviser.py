@@ -104,10 +104,9 @@ class _FileAdviser:
                 latest = repair.outcome
                 self.accepted += self._edits(line, repair.text)
         return [each for each in self.found if each.severity is not Severity.ERROR] + [
-            each
+            *chosen
             for line, chosen, repair in advised
             if repair or not self._is_follow_on(line, latest)
-            for each in chosen
         ]
 
     def _is_follow_on(self, line: Line, latest: CheckedText | None) -> bool:

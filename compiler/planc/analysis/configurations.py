@@ -67,7 +67,7 @@ def configurations(
     resolver: ExpressionResolver, project: Project, header: n.Header, file: FileSymbols
 ) -> list[Configuration]:
     """Return at least one configuration. `file` has the plan's names without the parameters."""
-    names = [name for loop in header.loops for name in bound_names(loop.name)]
+    names = [*bound_names(loop.name) for loop in header.loops]
     SettingsBlock(resolver, "the plan", ()).unique(names, "the plan has the parameter")
     axes = [_Axis(resolver, project, loop).rows(file) for loop in header.loops]
     if (count := prod(map(len, axes))) > _MOST:

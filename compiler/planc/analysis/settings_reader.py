@@ -53,7 +53,7 @@ class SettingsBlock:
 
     def ids_of(self, word: str) -> list[n.Name]:
         """Return the names in all lines of the form `word a, b`."""
-        return [name for line in self.every(n.Ids) if line.word == word for name in line.ids]
+        return [*line.ids for line in self.every(n.Ids) if line.word == word]
 
     def ids(self, word: str) -> list[n.Name]:
         """Return the names in all lines of the form `word a, b`, and report duplicates."""

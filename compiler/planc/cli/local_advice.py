@@ -20,6 +20,6 @@ def local_advice(plans: Sequence[str | Path]) -> str:
         result = Project.of(paths).check(paths, on=["local"])
     except UsageError:
         return ""
-    rows = [row for plan in result.plans for row in (plan.index or {}).get("scenarios", ())]
+    rows = [*(plan.index or {}).get("scenarios", ()) for plan in result.plans]
     is_left_out = any(runs_on(row, "docker") and not runs_on(row, "local") for row in rows)
     return "" if result.has_errors or is_left_out or not rows else _ADVICE

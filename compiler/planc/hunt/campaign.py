@@ -214,7 +214,7 @@ def _select(bases: list[BaseScenario], request: HuntRequest) -> list[BaseScenari
     bug = request.planted_bug
     if bug is None:
         return bases
-    known = sorted({name for base in bases for name in base.planted_bugs})
+    known = sorted({*base.planted_bugs for base in bases})
     if bug not in known:
         raise UsageError(
             f"no service of these scenarios has the planted bug `{bug}`",

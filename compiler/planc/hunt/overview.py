@@ -38,9 +38,9 @@ def overview_lines(
         for model in base.fault_models
     )
     yield from dict.fromkeys(map(_describe_faults, models))
-    if extras := _names({kind for each in models for kind in each.unclaimed}):
+    if extras := _names({*each.unclaimed for each in models}):
         yield f"also, although no plan claims to tolerate them: {', '.join(extras)}"
-    notes = [note for base in bases for note in base.notes]
+    notes = [*base.notes for base in bases]
     if any(not note.is_checked or note.reason == GUESS for note in notes):
         yield "to choose the checks, write `invariant` before each that must hold under any fault"
 

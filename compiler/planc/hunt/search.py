@@ -83,7 +83,7 @@ class Search:
         # A run for each fault that the backend lacks would use up a short hunt.
         lacking, generator = unsupported_kinds(backend), self.schedules.generator
         generator.unsupported.update(lacking)
-        models = [model for base in bases for model in base.fault_models]
+        models = [*base.fault_models for base in bases]
         wanted = {kind for model in models for kind in model.usable_kinds | model.unclaimed}
         self.stats.unsupported.update({k: why for k, why in lacking.items() if k in wanted})
 

@@ -113,7 +113,7 @@ def terminal_summary(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterato
 
 def _never_tried(stats: HuntStats, bases: Sequence[BaseScenario]) -> str:
     """Name the kinds of faults that the hunt could have injected, and did not."""
-    models = [model for base in bases for model in base.fault_models]
+    models = [*base.fault_models for base in bases]
     kinds = {kind for each in models for kind in each.usable_kinds | each.unclaimed}
     kinds |= {kind for each in models for kind in each.tolerated.kinds & DAMAGING}
     kinds |= _kinds_in([*stats.opening.missing(), *stats.opening.missing(late=True)])
@@ -244,7 +244,7 @@ def _closing_lines(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[
 def _gaps_of_schedules(
     stats: HuntStats, coverage: StateCoverage, bases: Sequence[BaseScenario]
 ) -> Iterator[str]:
-    models = [model for base in bases for model in base.fault_models]
+    models = [*base.fault_models for base in bases]
     kinds_by_node: dict[str, dict[str, frozenset[str]]] = {}
     for model in models:
         # A cluster of one is described by its node, and all larger ones by their roles.
@@ -364,7 +364,7 @@ def markdown_report(
     overview: Sequence[str] = (),
 ) -> str:
     """Return the summary, followed by a table of injections by fault and role."""
-    models = [model for base in bases for model in base.fault_models]
+    models = [*base.fault_models for base in bases]
     roles = sorted({role for _, role in coverage.injections}.union(*(e.roles for e in models)))
     kinds = sorted(
         {kind for kind, _ in coverage.injections}.union(*(e.usable_kinds for e in models))

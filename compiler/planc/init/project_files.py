@@ -170,7 +170,7 @@ def _without_tools[Result](
                 project.left_out[name] = (
                     f"{name} is left out, because it exited with status {status}"
                 )
-            doubts = [each for name in exits for each in doubts_about(stack.services[name])]
+            doubts = [*doubts_about(stack.services[name]) for name in exits]
             facts = StackFacts(jobs=facts.jobs, doubts=[*facts.doubts, *doubts])
             project.plan = StackPlan(_remainder(sessions.root, project, stack), facts)
 
@@ -213,7 +213,7 @@ def observe_project(
     if replayed is None:
         announce("starting the stack in a test network, with fresh data, to guess its requests")
         guesses = _without_tools(sessions, observed, StackObserver.guess)
-    exchanges = [each for entry in guesses.entries for each in entry.exchanges]
+    exchanges = [*entry.exchanges for entry in guesses.entries]
     recording = Recording(exchanges, guesses.notes, is_guessed=True)
     bound = recorded_requests(replayed) if replayed else guessed_requests(recording)
     announce("replaying the writes on a fresh stack, to see where they land")

@@ -127,7 +127,7 @@ class StaticTimeline:
 
     @property
     def loads(self) -> list[Load]:
-        return [load for block in self.blocks for load in block.loads]
+        return [*block.loads for block in self.blocks]
 
     @property
     def faults(self) -> list[TimedFault]:

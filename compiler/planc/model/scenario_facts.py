@@ -67,8 +67,8 @@ def _unchecked(facts: Facts) -> Facts:
 
 
 def _facts_in(plan: m.Plan, parts: list[m.Part]) -> Facts:
-    workloads = [load for e in parts if isinstance(e, m.Run) for load in workloads_of(plan, e)]
-    features = {feature for part in parts for feature in _features(part)}
+    workloads = [*workloads_of(plan, e) for e in parts if isinstance(e, m.Run)]
+    features = {*_features(part) for part in parts}
     if any(_has_flow_check(plan, each) for each in workloads):
         features.add(Feature.CHECK)
     if any(suites_of(plan, part) for part in parts if isinstance(part, m.Run)):
@@ -89,7 +89,7 @@ def _facts_in(plan: m.Plan, parts: list[m.Part]) -> Facts:
 def with_sent_operations(plan: m.Plan, scenario: m.Scenario) -> list[m.Part]:
     """Return the parts of a scenario, of its named blocks and of the operations of its loads."""
     parts = list(m.walk_scenario(plan, scenario))
-    loads = [load for e in parts if isinstance(e, m.Run) for load in workloads_of(plan, e)]
+    loads = [*workloads_of(plan, e) for e in parts if isinstance(e, m.Run)]
     return [*parts, *(part for load in loads for part in _sent_parts(plan, load))]
 
 

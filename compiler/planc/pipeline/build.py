@@ -89,7 +89,7 @@ class Build:
             if is_set
         )
         if self.plan_cache is not None and not failed:
-            tried = {place for each in file.reach() for place in each.tried}
+            tried = {*each.tried for each in file.reach()}
             # The configuration is an input, because it determines the modules' relative paths.
             files = sorted({*reachable_paths, *tried, *CONFIGS})
             self.plan_cache.put(path, files, value, state=state)

@@ -34,7 +34,7 @@ class CheckFiles:
     def with_checks(self, old: Snapshot, new: Snapshot) -> tuple[Snapshot, Snapshot]:
         # A build context such as `.` also holds the code of the checks.
         programs = (*old.code.items(), *new.code.items())
-        tested = {path for each, files in programs if not each.copied for path in files}
+        tested = {*files for each, files in programs if not each.copied}
         return _with_checks(old, self._sides[0], tested), _with_checks(new, self._sides[1], tested)
 
     def pytest_setups(self, old_root: str, new_root: str) -> list[PytestSetup | None]:

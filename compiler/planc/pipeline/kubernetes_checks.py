@@ -12,7 +12,7 @@ _PUSH = 'push the image to a registry, and name it with `image "NAME"`'
 def unsupported_on_kubernetes(parts: Sequence[m.Part]) -> Iterator[tuple[Span, str, str]]:
     """Yield the location, the message and the fix of each problem in the parts of a scenario."""
     clusters = [part for part in parts if isinstance(part, m.Cluster)]
-    started = {key for each in clusters if each.pods is None for key in each.node_services}
+    started = {*each.node_services for each in clusters if each.pods is None}
     for part in parts:
         match part:
             case m.Service() if part.key in started:

@@ -75,7 +75,7 @@ class Prerequisites:
             return []  # Programs come from images.
         parts = self._parts(scenario)
         services = [part for part in parts if isinstance(part, m.Service)]
-        found = [each for service in services for each in self._of_service(service)]
+        found = [*self._of_service(service) for service in services]
         found += self._of_python(parts)
         in_containers = self.backend != "external" and any(map(self._has_image, services))
         if self.backend != "sim" and not in_containers:

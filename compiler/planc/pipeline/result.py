@@ -80,7 +80,7 @@ class Result:
         """The requested files, followed by the other libraries of the project that they use."""
         if self._used is None:
             requested = {plan.path for plan in self.plans}
-            used = {path for plan in self.plans for path in plan.uses} - requested
+            used = {*plan.uses for plan in self.plans} - requested
             used = {path for path in used if not is_bundled(path)}
             self._used = [self._build(path) for path in sorted(used)] if self._build else []
         return [*self.plans, *self._used]

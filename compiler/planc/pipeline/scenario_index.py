@@ -59,7 +59,7 @@ def _container_inputs(plan: m.Plan) -> Iterator[list[str | None]]:
         elif isinstance(part, m.Image) and part.context is not None:
             yield [part.context or ".", "build context", part.dockerfile]
     clusters = [each for each in plan.declarations if isinstance(each, m.Cluster)]
-    clusters += [each for scenario in plan.scenarios for each in scenario.own_clusters]
+    clusters += [*scenario.own_clusters for scenario in plan.scenarios]
     for part in m.walk(tuple(each.release for each in clusters)):
         if isinstance(part, m.ReleaseFile):
             yield [part.path, part.role, None]

@@ -20,7 +20,7 @@ def plan_files(arguments: Sequence[str]) -> list[Path]:
             f"there is no folder `{DEFAULT}` here",
             "name plan files or folders, or start with `planc init`",
         )
-    found = [path for argument in arguments or [DEFAULT] for path in _plans_under(argument)]
+    found = [*_plans_under(argument) for argument in arguments or [DEFAULT]]
     return list(dict.fromkeys(found))
 
 

@@ -96,10 +96,9 @@ class Compiled:
         """Return the backends on which its scenarios are tried first if the user chooses none."""
         offered = offered_backends(default, is_chosen=False)
         first = {
-            backend
+            *candidates(offered, each.only_on, each.skip_on, each.unable_backends)[:1]
             for plan in self.plans
             for each in plan.scenarios
-            for backend in candidates(offered, each.only_on, each.skip_on, each.unable_backends)[:1]
         }
         return [each for each in offered if each in first] or [default]
 
@@ -124,7 +123,7 @@ class Compiled:
     def unknown_calls(self, calls: Sequence[str]) -> UsageError:
         """Return the error for a `--calls` that selects no scenario."""
         scenarios = (each for plan in self.plans for each in plan.scenarios)
-        known = sorted({call for each in scenarios for block in each.explored for call in block})
+        known = sorted({*block for each in scenarios for block in each.explored})
         advice = f"name calls of one block; the blocks have: {', '.join(known) or 'none'}"
         unknown = next((each for each in calls if each not in known), "")
         return UsageError(

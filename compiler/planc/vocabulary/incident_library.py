@@ -92,7 +92,7 @@ class LibraryFault:
             return
         is_dependency = self.incident.victim is Victim.DEPENDENCY
         yield f"fault {self.name}({'service, callers' if is_dependency else 'service'}) {{"
-        steps = [step for each in self.incident.faults for step in _steps(each)]
+        steps = [*_steps(each) for each in self.incident.faults]
         now = -_FLOW
         for at, step in sorted(steps, key=lambda each: each[0]):
             if at > now:

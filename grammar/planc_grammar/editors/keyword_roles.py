@@ -52,12 +52,7 @@ def words() -> dict[str, list[str]]:
 
 def _blocks() -> set[str]:
     """Return the names of the rules for block entries."""
-    return {
-        entry
-        for rule in read_rules().values()
-        for part in rule.alternatives
-        for entry in entries(part)
-    }
+    return {*entries(part) for rule in read_rules().values() for part in rule.alternatives}
 
 
 @cache

@@ -138,7 +138,7 @@ def _value() -> Iterable[dict[str, Any]]:
     yield _simple("keyword.other.fault", _mid_line_pattern(kinds["faults"]))
     yield _simple("keyword.control", _mid_line_pattern(kinds["statements"]))
     inner = inner_words() | set(kinds["connectives"])
-    inner -= {word for role in ("faults", "statements", "operators") for word in kinds[role]}
+    inner -= {*kinds[role] for role in ("faults", "statements", "operators")}
     yield _simple("keyword.other", _mid_line_pattern(sorted(inner), compared=True))
     yield _simple("entity.name.function", r"[A-Za-z_]\w*(?=\()")
     yield _simple("variable.other.property", r"(?<=\.)[A-Za-z_]\w*")

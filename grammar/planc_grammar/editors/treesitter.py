@@ -366,7 +366,7 @@ def _nodes_of_one_word() -> dict[str, str]:
 
     tree-sitter exposes such a keyword only under the name of that node.
     """
-    parts = [each for rule in _rules().values() for each in rule.alternatives]
+    parts = [*rule.alternatives for rule in _rules().values()]
     used = Counter(text for part in parts for text in literals(part))
     sole_uses = Counter(
         (each.part.text, each.name)

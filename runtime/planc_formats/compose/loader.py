@@ -130,7 +130,7 @@ class _Loader:
         if working_folder != folder:
             environment = documents.origin(working_folder, environment).variables
         variables = documents.origin(folder, environment).variables
-        raw = [document for path in paths for document in documents.parsed(path, None)]
+        raw = [*documents.parsed(path, None) for path in paths]
         self.stack.name = project_name(folder, raw, variables)
         origin = Origin(folder, {**variables, "COMPOSE_PROJECT_NAME": self.stack.name})
         document = documents.project([(path, None) for path in paths], origin)

@@ -139,7 +139,7 @@ def _own_files(folder: Path, outputs: Sequence[Output], entries: Mapping[str, _E
     is_listed = listed_below(folder) if has_list else lambda _: False
     recorded = {name: mark for e in entries.values() for name, mark in (e["files"] or {}).items()}
     added = {name for each in entries.values() for name in each.get("foreign", ())}
-    claimed = [name for each in entries.values() if each["files"] is None for name in each["names"]]
+    claimed = [*each["names"] for each in entries.values() if each["files"] is None]
     claimed_paths = tuple(f"{each}/" for each in claimed if has_list)
     for output, names in zip(outputs, found, strict=True):
         unproven = []
@@ -155,4 +155,4 @@ def _own_files(folder: Path, outputs: Sequence[Output], entries: Mapping[str, _E
             unproven.append(name)
         if unproven and not was_written_elsewhere(folder, output, set(recorded.values())):
             raise ForeignFileError(folder / unproven[0], is_changed=unproven[0] in recorded)
-    return [name for names in found for name in names]
+    return [*names for names in found]

@@ -100,7 +100,7 @@ def processes(node: InspectedNode) -> list[Process]:
 
 def sqlite_files(node: InspectedNode, folders: Sequence[str]) -> list[FoundFile]:
     """Return the SQLite databases that a node has open, and then those below some folders."""
-    opened = [path for each in processes(node) for path in each.files]
+    opened = [*each.files for each in processes(node)]
     walked = (path for path, status in _walk(node, folders) if _has_pages(status))
     found: dict[tuple[int, int], FoundFile] = {}
     for path in dict.fromkeys((*opened, *walked)):

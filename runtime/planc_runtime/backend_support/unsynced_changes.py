@@ -135,7 +135,7 @@ class Unsynced:
             group, waiting = set(), names_of.popitem()[1]
             while waiting:
                 group.add(name := waiting.pop())
-                waiting += [each for target in _targets(name) for each in names_of.pop(target, ())]
+                waiting += [*names_of.pop(target, ()) for target in _targets(name)]
             yield group
 
     def entries_to_restore(self, pending: Mapping[Any, tuple[Hashable, Hashable]]) -> set[Hashable]:

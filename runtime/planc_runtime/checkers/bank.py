@@ -91,9 +91,7 @@ def _full_reads(history: History) -> tuple[list[Read], int]:
             requests.setdefault(_request(operation), []).append((operation, balances))
     counts = {request: max(len(b) for _, b in reads) for request, reads in requests.items()}
     accounts = max(counts.values(), default=0)
-    full_reads = [
-        read for request, reads in requests.items() if counts[request] == accounts for read in reads
-    ]
+    full_reads = [*reads for request, reads in requests.items() if counts[request] == accounts]
     return sorted(full_reads, key=lambda read: read[0].index), accounts
 
 

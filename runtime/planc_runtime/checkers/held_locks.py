@@ -27,7 +27,7 @@ class HeldLocks:
     """The locks of a normalized history, and the attempts of other owners to get them."""
 
     def __init__(self, history: History) -> None:
-        self._holdings = [held for own in holdings_by_lock(history).values() for held in own]
+        self._holdings = [*own for own in holdings_by_lock(history).values()]
         self._attempts: dict[Hashable, list[Operation]] = defaultdict(list)
         for each in history:
             if each.f in ACQUIRE:

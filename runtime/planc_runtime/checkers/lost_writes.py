@@ -245,11 +245,11 @@ def count_text(lost: int, acknowledged: int) -> str:
 
 
 def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
-    losses = [loss for key_losses in by_key for loss in key_losses]
+    losses = [*key_losses for key_losses in by_key]
     lost = {write.index: write for loss in losses for write in loss.lost}
     # The steps of a transaction share its index.
     count = len({id(write) for loss in losses for write in loss.lost})
-    evidence = [line for key_losses in by_key for line in _describe_losses(key_losses)]
+    evidence = [*_describe_losses(key_losses) for key_losses in by_key]
     return Verdict(
         Result.FAILED,
         f"{count_text(count, acknowledged)} lost",

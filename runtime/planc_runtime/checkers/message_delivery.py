@@ -69,7 +69,7 @@ def _check(
 ) -> Verdict:
     found = channels(history)
     acknowledged = sum(1 for channel in found for _ in channel.acknowledged())
-    anomalies = [anomaly for channel in found for anomaly in find_anomalies(channel)]
+    anomalies = [*find_anomalies(channel) for channel in found]
     if not acknowledged and not anomalies:
         return inconclusive(
             property_name, "no message was acknowledged, so no delivery could be checked"
@@ -81,7 +81,7 @@ def _check(
             [f"{text}: {describe(o)}" for o in operations] for text, operations in anomalies
         ]
         lines = list(dict.fromkeys(line for each in described for line in each))
-        proof = [operation for _, operations in anomalies for operation in operations]
+        proof = [*operations for _, operations in anomalies]
         culprits = {o.index for _, operations in anomalies for o in _culprits(operations)}
         kinds = tuple(name for name in forbidden if data[name])
         counts = ", ".join(f"{data[name]} {name}" for name in kinds)

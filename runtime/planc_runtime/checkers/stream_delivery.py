@@ -113,9 +113,9 @@ def interrupted(found: Sequence[Subscription]) -> str:
 def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write]) -> Verdict:
     once = name in ("exactly-once", "queue-total")
     written = {write.message: write for write in writes}
-    anomalies = [anomaly for each in found for anomaly in _lost(each)]
+    anomalies = [*_lost(each) for each in found]
     if once:
-        anomalies += [anomaly for each in found for anomaly in _surplus(each, written)]
+        anomalies += [*_surplus(each, written) for each in found]
     owed = sum(1 for each in found for _ in each.owed())
     counts = Counter(each.kind for each in anomalies)
     data: dict[str, Any] = {kind: counts[kind] for kind in ("lost", "duplicated", "unexpected")}
@@ -128,7 +128,7 @@ def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write])
             name,
             f"{measured} of {total}",
             {o.index: o for each in shown for o in each.operations}.values(),
-            [line for each in shown for line in _evidence(each)],
+            [*_evidence(each) for each in shown],
             culprits={each.operations[-1].index for each in shown},
             against=against_first((each.operations[-1], each.contradiction) for each in shown),
             mark=_mark(set(counts)),

@@ -107,7 +107,7 @@ def _check(wanted: str, history: History, *, complete: bool) -> Verdict:
 
 
 def _events_by_watcher(history: History) -> list[list[Event]]:
-    return [[e for poll in polls for e in _events(poll)] for polls in _polls(history).values()]
+    return [[*_events(poll) for poll in polls] for polls in _polls(history).values()]
 
 
 def _polls(history: History) -> Mapping[int, list[Operation]]:

@@ -94,7 +94,7 @@ class FolderSettings:
 
     def _matcher(self, name: str, *sections: str) -> GlobMatcher:
         options = (f"{each}:{name}" for each in sections or ("run", "report"))
-        return GlobMatcher(prep_patterns([p for each in options for p in self._values(each)]))
+        return GlobMatcher(prep_patterns([*self._values(each) for each in options]))
 
     def _values(self, option: str) -> list[str]:
         value = self._coverage.get_option(option)

@@ -75,7 +75,7 @@ def _combine(
             (path, files[path].hit & fault_only[path]) for path in files if path in fault_only
         )
         own = {path: lines for path, lines in shared if lines}
-    omissions = [each for scenario in scenarios for each in scenario.record.omissions]
+    omissions = [*scenario.record.omissions for scenario in scenarios]
     return Coverage(
         tree.root,
         files,

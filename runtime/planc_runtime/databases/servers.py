@@ -155,6 +155,6 @@ def candidates(hosts: Sequence[Host], logins: Sequence[ServiceLogin]) -> Iterato
 
 def _on(product: Product, hosts: Sequence[Host]) -> Iterator[Host]:
     for host in hosts:
-        ports = [port for each in host.processes for port in each.ports]
+        ports = [*each.ports for each in host.processes]
         if product.port in (ports if host.processes else host.node.placement.ports.values()):
             yield host

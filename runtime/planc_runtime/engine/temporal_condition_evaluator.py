@@ -252,8 +252,8 @@ class Conditions:
         return replace(
             min(deciding.values(), key=lambda e: (e.is_type_error, not wanted and not e.holds)),
             seen=[f"on {node}: {text}" for node, each in deciding.items() for text in each.seen],
-            quotes=[quote for each in deciding.values() for quote in each.quotes],
-            calls=[call for each in deciding.values() for call in each.calls],
+            quotes=[*each.quotes for each in deciding.values()],
+            calls=[*each.calls for each in deciding.values()],
             doubt=next((f"on {node}: {e.doubt}" for node, e in deciding.items() if e.doubt), ""),
             unknowns=[
                 f"on {node}: {text}" for node, each in deciding.items() for text in each.unknowns

@@ -220,7 +220,7 @@ class FaultInjector:
             case Pick():
                 complete()
                 chosen = [action.choices[each] for each in await self.pick(action)]
-                await self._run_in_sequence([e for choice in chosen for e in choice.actions])
+                await self._run_in_sequence([*choice.actions for choice in chosen])
             case Repeat():
                 await self._repeat_times(action, entry)
             case RepeatEvery():
@@ -266,16 +266,13 @@ class FaultInjector:
             return False
         try:
             nodes = [
-                n
+                *resolve_nodes(target, self._context, self._topology, Random(0))
                 for target in targets
-                for n in resolve_nodes(target, self._context, self._topology, Random(0))
             ]
         except Missing:
             nodes = []
         active = [each for each in self._faults.all if each.record.end is None]
-        healed = [
-            node for each in active if (each.cause or each) in self.injected for node in each.nodes
-        ]
+        healed = [*each.nodes for each in active if (each.cause or each) in self.injected]
         if isinstance(action, Fault) and action.kind == "start":
             return all(node.state in UP or node in healed for node in nodes)
         return not any(

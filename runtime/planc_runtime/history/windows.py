@@ -130,7 +130,7 @@ class Intervals:
 
     def shared(self, other: Intervals) -> Intervals:
         """Return the intersection with another set of intervals."""
-        parts = [span for a, b in other.spans for span in self.within(a, b).spans]
+        parts = [*self.within(a, b).spans for a, b in other.spans]
         return Intervals.union(parts)
 
     def touches(self, start: float, end: float) -> bool:

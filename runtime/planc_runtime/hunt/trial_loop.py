@@ -123,7 +123,7 @@ class TrialLoop(Explorer):
         if doubt := doubt_about(each.record for each in faults):
             passed.record_undecided(Undecided.UNPROVEN_FAULT, doubt)
         else:
-            changes = [e for each in faults if each.is_at_step for e in each.record.rolled_back]
+            changes = [*each.record.rolled_back for each in faults if each.is_at_step]
             add_partial_cuts(self._state, passed, changes, self._config.seed)
 
     def _judge(

@@ -48,10 +48,9 @@ def plan_trials(
     callers = {each.node for each in points if each.verb is Verb.SENDS}
     ranks, unfinished = dict(_ranks(points)), _unfinished_files(points, faults)
     trials = [
-        each
+        *_variants(trial, points[trial.point], faults[trial.target])
         for trial in _trials(points, ranks, faults, mapping)
         if trial.kind in faults.get(trial.target, ()) and _is_possible(trial, points, assignment)
-        for each in _variants(trial, points[trial.point], faults[trial.target])
     ]
     head_starts = [*_crashes_after(unfinished, points, trials)]
     trials += (each for each in head_starts if each not in trials)

@@ -108,7 +108,7 @@ class ScenarioDeclaration:
 
     @property
     def columns(self) -> list[str]:
-        return [name for names, _ in self.parameters for name in names]
+        return [*names for names, _ in self.parameters]
 
     @property
     def fixture_names(self) -> list[str]:

@@ -463,7 +463,7 @@ def _message_of(item: pytest.Item, call: pytest.CallInfo[None]) -> str:
 def _failed_fixtures(item: pytest.Item, error: BaseException) -> list[str]:
     """Find them in the traceback, because pytest has no hook around a fixture's teardown."""
     if isinstance(error, BaseExceptionGroup):
-        return [name for each in error.exceptions for name in _failed_fixtures(item, each)]
+        return [*_failed_fixtures(item, each) for each in error.exceptions]
     names = item.config.stash.get(_FIXTURES, {})
     frames = traceback.walk_tb(error.__traceback__)
     return [names[frame.f_code] for frame, _ in frames if frame.f_code in names][-1:]

@@ -387,7 +387,7 @@ class Scheduler:
                 if isinstance(message := decode(line), ScenarioAdvanced):
                     run.phase = message.phase or run.phase
                 self._session.write_line(line)
-        for line in [line for each in early_runs for line in each.progress()]:
+        for line in [*each.progress() for each in early_runs]:
             self._session.write_line(line)
         for run in self._running:
             if run.early is not None and run.fork.ending is not None:

@@ -13,7 +13,7 @@ class Commits:
 
     @property
     def uncommitted(self) -> list[SqlStatement]:
-        return [each for writes in self._open.values() for each in writes]
+        return [*writes for writes in self._open.values()]
 
     def made_by(self, statement: SqlStatement) -> list[SqlStatement]:
         """Read the next statement, and return the writes that it commits."""
@@ -27,4 +27,4 @@ class Commits:
     def new_in(self, statements: Sequence[SqlStatement]) -> list[SqlStatement]:
         """Read what a growing record has gained since the last call."""
         new, self._count = statements[self._count :], len(statements)
-        return [write for each in new for write in self.made_by(each)]
+        return [*self.made_by(each) for each in new]

@@ -291,7 +291,7 @@ class Conclusion:
                 f"{worker} took over {LONGEST_START:g} s to open a connection, so its jobs may be "
                 "untested: give its service a `ready` line, or a healthcheck in Compose"
             )
-        statements = [each for entry in session.writes for each in entry.statements]
+        statements = [*entry.statements for entry in session.writes]
         if statements and all(each.is_embedded for each in statements):
             idle = (e for e in self.block.incidents if not self.search.incidents.ends_service(e))
             if self.search.runner.observer.databases.servers and (fault := next(idle, None)):

@@ -68,7 +68,7 @@ class OwnStack:
         search = self.search
         # A lost stack's batch comes late, and the alarms of later ones must not displace its own.
         earlier = (alarms for each, alarms in self._alarms.items() if each < batch)
-        search.alarms = [alarm for alarms in earlier for alarm in alarms]
+        search.alarms = [*alarms for alarms in earlier]
         search.incidents.precedents = set(precedents)
         known, write = len(search.alarms), batch.group - len(search.subjects)
         if write >= 0 and batch.group not in self._at_limit:
@@ -86,7 +86,7 @@ class OwnStack:
         return BatchResult(self._alarms[batch], further, new_precedents)
 
     async def finish(self, groups: Sequence[int]) -> None:
-        subjects = [subject for group in groups for subject in self._group(group)]
+        subjects = [*self._group(group) for group in groups]
         self.search.count_left_out(subjects, _OPTIONAL)
 
     def _group(self, number: int) -> Sequence[Subject]:

@@ -70,7 +70,7 @@ class Incidents:
         topology = self.services.topology
         for fault in self.faults:
             groups = [await wait_for_nodes(each, topology, self.context) for each in fault.targets]
-            self._nodes[id(fault)] = [node for group in groups for node in group]
+            self._nodes[id(fault)] = [*group for group in groups]
             if not self.nodes_of(fault):
                 raise Inconclusive(f"`{fault.describe()}` selected no node")
             if any(node.external for node in self.nodes_of(fault)):

@@ -293,9 +293,9 @@ class Search:
         doubtful = [each for each in alarms if each.fails or each.kind is Advisory.BOOKKEEPING]
         if not doubtful:
             return False
-        places = [place for alarm in doubtful for place in alarm.places]
+        places = [*alarm.places for alarm in doubtful]
         runs = (run for alarm in doubtful for run in (alarm.run, *alarm.references.values()))
-        statements = [each for run in runs for each in run.statements]
+        statements = [*run.statements for run in runs]
         if not await session.job_finder.finds_further_periodic_writes(
             places, statements, session.writes
         ):

@@ -62,7 +62,7 @@ class WorkerStart:
 
     async def review(self, calls: Iterable[StudiedCall]) -> None:
         """A worker with SQLite or a probe may show only with a job, so `MissedJobs` judges it."""
-        statements = [statement for call in calls for statement in call.statements]
+        statements = [*call.statements for call in calls]
         self.silent -= {statement.sender for statement in statements if statement.is_embedded}
         active = self.silent & {statement.sender for statement in statements}
         active |= await self._active(self.silent)

@@ -114,9 +114,7 @@ def main(arguments: list[str] | None = None) -> int:
         requested = [
             (name, history, wanted or [default_property(history)]) for name, history in histories
         ]
-        given = _checker_options(
-            options, [each for _, _, properties in requested for each in properties]
-        )
+        given = _checker_options(options, [*properties for _, _, properties in requested])
         results = [
             _check(name, history, each, {**defaults.get(each, {}), **given}, options, importing)
             for name, history, properties in requested

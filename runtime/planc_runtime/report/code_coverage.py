@@ -26,7 +26,7 @@ class RunCoverage:
     def notes(self) -> list[str]:
         """The notes of the run, followed by those that only the reports of plans have."""
         parts = (self.total, *self.plans.values())
-        return Coverage(omissions=[each for part in parts for each in part.omissions]).notes
+        return Coverage(omissions=[*part.omissions for part in parts]).notes
 
 
 def collect_coverage(run: RunReport) -> RunCoverage | None:

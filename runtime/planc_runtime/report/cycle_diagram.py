@@ -101,7 +101,7 @@ def _layout(operations: Sequence[Any], edges: Sequence[Any], middle: float) -> G
 def _lines(operation: Mapping[str, Any]) -> list[str]:
     """Wrap the steps of a transaction into the lines of its box."""
     steps = str(operation.get("text", "")).split("; ")
-    lines = [line for step in steps for line in textwrap.wrap(step, LETTERS)] or [""]
+    lines = [*textwrap.wrap(step, LETTERS) for step in steps] or [""]
     return lines if len(lines) <= LINES else [*lines[: LINES - 1], "…"]
 
 

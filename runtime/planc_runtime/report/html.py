@@ -66,7 +66,7 @@ def render_index(
     sparks = {
         v.plan.key: spark(known[v.plan.key]) if v.plan.key in known else Spark() for v in views
     }
-    found = [hit for v in groups[0] for each in v.scenarios for hit in each.hits]
+    found = [*each.hits for v in groups[0] for each in v.scenarios]
     over_all = fault_coverage(found, [each.summary for each in run.scenarios])
     return _page(
         "index",

@@ -159,7 +159,7 @@ def _overview(run: RunReport) -> Iterator[str]:
 
 def _left_out(run: RunReport) -> list[str]:
     """List the first scenarios that did not run."""
-    missed = [each for rows in run.missed.values() for each in rows]
+    missed = [*rows for rows in run.missed.values()]
     rows = [
         f"- {escape(f'{each.line}  {each.title}')}{_severity(each.severity)}"
         + (f": {escape(why)}" if (why := each.reason) else "")

@@ -155,7 +155,7 @@ def chosen(columns: Columns, evidence: Collection[int], limit: int) -> Sequence[
     whole = [i for i in order if columns.flow[i] < 0]
     cited = {columns.flow[i] for i in order if columns.index[i] in evidence}
     selected = set(_sample(columns, whole, {*evidence, *cited}, limit * len(whole) // len(order)))
-    selected.update([each for i in selected for each in requests.get(columns.index[i], ())])
+    selected.update([*requests.get(columns.index[i], ()) for i in selected])
     return [i for i in order if i in selected]
 
 

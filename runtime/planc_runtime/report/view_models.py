@@ -163,7 +163,7 @@ def view(plan: PlanReport, measured: Coverage | None) -> PlanView:
     scenarios = [
         _scenario(plan, each, shares, number) for number, each in enumerate(plan.scenarios)
     ]
-    found = [hit for each in scenarios for hit in each.hits]
+    found = [*each.hits for each in scenarios]
     return PlanView(
         plan=plan,
         href=f"{quote(plan.key)}/index.html",

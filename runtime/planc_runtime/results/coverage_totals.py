@@ -34,7 +34,7 @@ def line_share(files: Iterable[FileCoverage]) -> Share:
 
 
 def branch_share(files: Iterable[FileCoverage]) -> Share:
-    taken = [each for file in files for line in file.branches.values() for each in line.values()]
+    taken = [*line.values() for file in files for line in file.branches.values()]
     return Share(sum(taken), len(taken))
 
 

@@ -87,7 +87,7 @@ def failures_of(summary: ScenarioSummary) -> list[ExpectationSummary]:
     groups = [[e for e in summary.expectations if e.result is result] for result in results]
     if not any(groups):
         return []
-    return [each for group in groups for each in in_order_seen(group)]
+    return [*in_order_seen(group) for group in groups]
 
 
 def by_statement(failures: Iterable[ExpectationSummary]) -> list[list[ExpectationSummary]]:

@@ -52,9 +52,9 @@ def replace_run(reports: Path, parts: Sequence[Path]) -> None:
     if manifests:
         merged = RunManifest(
             plans=sorted(plan for each in manifests.values() for plan in each.plans),
-            did_not_run=[row for each in manifests.values() for row in each.did_not_run],
+            did_not_run=[*each.did_not_run for each in manifests.values()],
             because=max(each.because for each in manifests.values()),
-            phases=[phase for each in manifests.values() for phase in each.phases],
+            phases=[*each.phases for each in manifests.values()],
             new_baseline=any(each.new_baseline for each in manifests.values()),
         )
         begin_run(reports, merged.plans)

@@ -46,7 +46,7 @@ def story_of(
     witness = failure.witness or _witness_in(failure)
     chosen = _faults(failure, witness, faults)
     between = fault_selection.between_answers(witness, faults) if witness else chosen
-    rollbacks = [line for each in chosen if each in between for line in each.describe_rollback()]
+    rollbacks = [*each.describe_rollback() for each in chosen if each in between]
     return Story(
         line=failure.line,
         promise=failure.text,

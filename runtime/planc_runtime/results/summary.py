@@ -352,11 +352,11 @@ class ScenarioSummary(Record):
 
     def describe_rollbacks(self) -> list[str]:
         """Return all that the power cuts rolled back."""
-        return [line for fault in self.faults for line in fault.describe_rollback(is_whole=True)]
+        return [*fault.describe_rollback(is_whole=True) for fault in self.faults]
 
     def advise_on_first_start(self) -> list[str]:
         """Say how to get past the files of the first start, unless a loss is already visible."""
-        clusters = [name for fault in self.faults for name in fault.unflushed_clusters]
+        clusters = [*fault.unflushed_clusters for fault in self.faults]
         shows_loss = any(each.symptom == LOST for each in self.expectations)
         if not clusters or shows_loss or self.verdict is not ScenarioVerdict.FAILED:
             return []

@@ -40,7 +40,7 @@ def flow(
 
 def with_setup_copies(operations: tuple[m.Operation, ...]) -> tuple[m.Operation, ...]:
     """Add the operations that flows call `as setup`, under names that no check can select."""
-    called = {name for each in operations for name in each.calls}
+    called = {*each.calls for each in operations}
     copies = (each.changed(name=each.name + AS_SETUP) for each in operations)
     return (*operations, *(each for each in copies if each.name in called))
 

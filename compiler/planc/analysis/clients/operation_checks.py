@@ -55,7 +55,7 @@ def check_workload_settings(
         return
     # If a parameter's name does not determine its role, the setting was probably meant for it, and
     # the plan tests something other than it claims. Otherwise the setting is only redundant.
-    names = [name for each in operations for name in each.parameters]
+    names = [*each.parameters for each in operations]
     has_ambiguous_names = any(implied_role(name) in (None, "key") for name in names)
     severity = Severity.ERROR if has_ambiguous_names else Severity.WARNING
     if keys is not None and not any(map(uses_keys, meanings)):

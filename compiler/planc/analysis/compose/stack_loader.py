@@ -95,7 +95,7 @@ def _resolve(
 
 def _check_selection(node: n.UseStack, stack: Stack, problems: DiagnosticSink) -> None:
     services = [plan_name(name) for name in (*stack.services, *stack.inactive)]
-    profiles = {each for own in stack.inactive.values() for each in own}
+    profiles = {*own for own in stack.inactive.values()}
     profiles.update(
         p for each in stack.services.values() for p in each.settings.get("profiles", ())
     )

@@ -220,11 +220,7 @@ class FunctionResolver:
         if not isinstance(node, n.Name):
             return self.resolver.text(node, scope, "the name of a port")
         local = scope.find(node.id)
-        ports = [
-            port
-            for service in self.resolver.names.services(target)
-            for port in service.port_names()
-        ]
+        ports = [*service.port_names() for service in self.resolver.names.services(target)]
         if (
             local is not None
             and local.means in ("loop", "column")
@@ -243,7 +239,7 @@ class FunctionResolver:
         needed = _REQUIRED_ROLES.get(name)
         services = self.resolver.names.services(arguments[0]) if arguments else []
         if services and needed:
-            roles = {role for service in services for role in service.role_names()}
+            roles = {*service.role_names() for service in services}
             if not roles.intersection(needed):
                 self.problems.report(
                     "no-such-role",

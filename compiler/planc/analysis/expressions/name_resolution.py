@@ -320,7 +320,7 @@ class NameResolver:
         """Return the parts of a list or a sum of nodes, however it is nested or named."""
         match found := self.value_of(target):
             case m.ListOf(items=parts) | m.Apply(function="group" | "joined", arguments=parts):
-                return [each for part in parts for each in self.members(part)]
+                return [*self.members(part) for part in parts]
         return [found]
 
     def cluster(self, expression: m.Expression | None) -> m.Cluster | None:
@@ -334,7 +334,7 @@ class NameResolver:
     def services(self, target: m.Expression) -> list[m.Service]:
         """Return the services of a target's nodes, or an empty list if they are not known."""
         each = [self._services(member) for member in self.members(target)]
-        return [service for found in each for service in found] if all(each) else []
+        return [*found for found in each] if all(each) else []
 
     def _services(self, target: m.Expression) -> list[m.Service]:
         match target:

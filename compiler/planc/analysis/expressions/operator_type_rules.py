@@ -194,7 +194,7 @@ def _check_role(resolver: ResolverBase, role: m.Expression, name: m.Expression) 
             services = resolver.names.services(target)
         case _:
             return
-    roles = [each for service in services for each in service.role_names()]
+    roles = [*service.role_names() for service in services]
     word = constant_folding.value_of(name) if constant_folding.known(name) else None
     if services and isinstance(word, str) and word not in roles:
         message = f"`{services[0].name}` has no role `{word}`"

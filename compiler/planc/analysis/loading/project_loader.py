@@ -56,7 +56,7 @@ class SourceTree:
 
     def compose_files(self) -> set[str]:
         """Return the Compose files that this file and its libraries read."""
-        return {path for file in self.reach() for used in file.stacks for path in used.sources}
+        return {*used.sources for file in self.reach() for used in file.stacks}
 
     def is_affected_by(self, diagnostic: Diagnostic) -> bool:
         """Return whether a diagnostic is about this file, one of its libraries or their stacks.

@@ -91,7 +91,7 @@ class FinalWatchers:
         if has_more and self._takes_time(statement):
             return []
         bodies = _bodies(statement) if isinstance(statement, _Block) else ()
-        return [each for body in bodies for each in self._final(body)]
+        return [*self._final(body) for body in bodies]
 
     def _takes_time(self, statement: m.Statement) -> bool:
         if isinstance(statement, _Watcher):

@@ -40,7 +40,7 @@ def check_unused_clusters(
     `ScenarioWorkers` knows a worker by its lack of ports and by what it needs. Of a cluster that
     nothing uses, one of those signs is enough.
     """
-    used = {key for scenario in plan.scenarios for key in scenario.clusters}
+    used = {*scenario.clusters for scenario in plan.scenarios}
     replaced = {each.name for scenario in plan.scenarios for each in scenario.own_clusters}
     for cluster in plan.declarations:
         if not isinstance(cluster, m.Cluster) or cluster.span.path != plan.path:

@@ -96,7 +96,7 @@ class _ScenarioChecker:
             clusters=tuple(each.key for each in clusters if each.name not in own),
             own_clusters=own_clusters,
             mocks=self.mocks(clusters),
-            capabilities=tuple(sorted({name for each in injections for name in each.capabilities})),
+            capabilities=tuple(sorted({*each.capabilities for each in injections})),
         )
 
     def mocks(self, clusters: list[m.Cluster]) -> tuple[str, ...]:

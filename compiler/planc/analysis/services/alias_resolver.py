@@ -28,7 +28,7 @@ def node_aliases(body: SettingsBlock, cluster: m.Cluster, scope: Scope) -> tuple
         assert isinstance(target, n.Name)
         keys = [each.service.key for each in cluster.members]
         services = [each for each in map(names.model, keys) if isinstance(each, m.Service)]
-        roles = [role for each in services for role in each.role_names()]
+        roles = [*each.role_names() for each in services]
         known = [*cluster.node_names, *roles]
         target = n.Name(target.span, cluster.node_called(target.id) or target.id)
         if target.id not in known and cluster.counted and all(map(names.is_complete, keys)):

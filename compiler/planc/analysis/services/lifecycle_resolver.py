@@ -46,7 +46,7 @@ def restart_policy(body: SettingsBlock, scope: Scope) -> m.RestartPolicy | None:
 
 def dependencies(body: SettingsBlock, name: str, scope: Scope) -> tuple[m.Dependency, ...]:
     """Resolve the `depends on` lines of the cluster `name`."""
-    lines = [each for line in body.every(n.Depends) for each in line.dependencies]
+    lines = [*line.dependencies for line in body.every(n.Depends)]
     body.unique(
         [line.cluster for line in lines if isinstance(line.cluster, n.Name)],
         f"{body.what} depends on",

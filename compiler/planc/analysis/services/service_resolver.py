@@ -50,7 +50,7 @@ class _ServiceResolver:
         self.calls = CallResolver(
             resolver, unsure=self.body.broken, has_default_port=bool(base and base.compose)
         )
-        self.declared = [port for line in self.body.every(n.Ports) for port in line.ports]
+        self.declared = [*line.ports for line in self.body.every(n.Ports)]
         self.ports = self.read_ports()
         self.port_names = tuple(dict((*(base.ports if base else ()), *self.ports)))
         self.params = tuple(dict((*(base.params if base else ()), *self.read_params())).items())

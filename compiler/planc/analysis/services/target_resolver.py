@@ -59,7 +59,7 @@ def _check_shape(cluster: m.Cluster, body: SettingsBlock) -> None:
     if cluster.release is not None and cluster.pods is None:
         help = 'add `statefulset "NAME"`, `deployment "NAME"` or `selector "KEY=VALUE"`'
         report(cluster.release.span, f"{name} does not say which pods are its nodes", help)
-    lines = [line for word in _TARGET_WORDS for line in body.settings(word)]
+    lines = [*body.settings(word) for word in _TARGET_WORDS]
     if lines and cluster.stack:
         message = f"{name} is a Compose service, which runs only on `docker`"
         report(lines[0].span, message, "declare a `cluster` for the pods or addresses")

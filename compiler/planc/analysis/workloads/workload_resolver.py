@@ -137,7 +137,7 @@ class _WorkloadResolver:
 
     def check_generated_values_used(self, operations: list[m.Operation], values: m.Values) -> None:
         """Report generated values that no operation sends, since the test would pass vacuously."""
-        roles = {role for each in operations for role in parse_meaning(each.means).roles}
+        roles = {*parse_meaning(each.means).roles for each in operations}
         if operations and roles.isdisjoint(GENERATED_ROLES):
             self.problems.report(
                 "unused-values",
@@ -153,7 +153,7 @@ class _WorkloadResolver:
         services = self.resolver.names.services(cluster)
         if not isinstance(client, m.Client) or not services:
             return
-        roles = [role for service in services for role in service.role_names()]
+        roles = [*service.role_names() for service in services]
         if client.route == "leader" and "leader" not in roles:
             self.problems.report(
                 "no-such-role",
@@ -247,7 +247,7 @@ class _WorkloadResolver:
         model = self.resolver.names.model(client.key) if client else None
         if not isinstance(model, m.Client):
             return ()
-        left_out = {name for op in model.operations for name in op.calls}
+        left_out = {*op.calls for op in model.operations}
         left_out |= {op.name for op in model.operations if op.resume or is_listening(op)}
         left_out |= {each.operation for each in self.subscribers if each.client.key == model.key}
         left_out |= self.set_up_calls(model, cluster) if cluster else set()

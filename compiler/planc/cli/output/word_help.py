@@ -84,7 +84,7 @@ def foreign_meanings(word: str) -> list[str]:
     words = word.split()
     found = (thesaurus(checks=each).longest(words) for each in (False, True))
     of_whole = (meanings for indexes, meanings in found if indexes[-1] == len(words) - 1)
-    return sorted({each for meanings in of_whole for each in meanings} & set(known_words()))
+    return sorted({*meanings for meanings in of_whole} & set(known_words()))
 
 
 def _defining(name: str) -> tuple[list[Section], list[Section]]:
@@ -94,7 +94,7 @@ def _defining(name: str) -> tuple[list[Section], list[Section]]:
     with_row = list(sections_with_row(word))
     page = section_at(name)
     own = [page] if page else named[:_MAX_PRINTED]
-    printed = [part for each in own for part in with_subsections(each)]
+    printed = [*with_subsections(each) for each in own]
     if not page:
         # A setting or a fault is a row in the section of a rule. Other rows may be mere mentions.
         of_rules = list(filter(_is_from_grammar, with_row))

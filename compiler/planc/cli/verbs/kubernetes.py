@@ -95,7 +95,7 @@ def _require(options: argparse.Namespace, *names: str) -> None:
 def _image(options: argparse.Namespace) -> int:
     _require(options, "image")
     require_extra()
-    listed = [each for path in options.requirements for each in read_requirements(path)]
+    listed = [*read_requirements(path) for path in options.requirements]
     programs = [*options.program, *(["helm"] if shutil.which("helm") else [])]
     packages = build_image(
         options.image,

@@ -95,7 +95,7 @@ def _planted_bugs(
     if matrix.findings:
         return FINDINGS
     tolerated = project.config.gates.unavailable_rate or 0.0
-    gate = unavailable([each for row in matrix.rows for each in row.deciding_runs], tolerated)
+    gate = unavailable([*row.deciding_runs for row in matrix.rows], tolerated)
     if gate.verdict is not GateVerdict.FAILED:
         return CLEAN
     print(f"inconclusive: {gate.measured}", *gate.details, sep="\n  ")

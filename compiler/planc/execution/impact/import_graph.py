@@ -148,7 +148,7 @@ def _module(data: bytes, path: str) -> _Module:
     docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
     texts = [node.value for node in nodes if isinstance(node, ast.Constant)
              and isinstance(node.value, str) and node not in docstrings]  # fmt: skip
-    used = {part for name, _ in found for part in name.split(".")} - _IMPORT_BY_NAME
+    used = {*name.split(".") for name, _ in found} - _IMPORT_BY_NAME
     used |= {each.name for node in nodes if isinstance(node, ast.ImportFrom)
              for each in node.names if each.asname}  # fmt: skip
     for node in nodes:

@@ -133,7 +133,7 @@ def _lines(tree: WorkTree, files: Blobs, folders: Sequence[Path]) -> dict[str, l
             if (lines := data.lines(name)) and (path := tree.name(name)) in files:
                 found.setdefault(path, set()).update(lines)
     # Not all commands are measured, so another one may have run other lines of these files.
-    by_commands = {path for each in records for path in each.by_commands}
+    by_commands = {*each.by_commands for each in records}
     return {path: sorted(lines) for path, lines in found.items() if path not in by_commands}
 
 

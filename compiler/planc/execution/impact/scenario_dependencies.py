@@ -73,7 +73,7 @@ def find_dependencies(
     for plan in revision.snapshot.plans.values():
         for scenario in plan.scenarios:
             named = (*m.references(scenario), *scenario.clusters, *scenario.mocks)
-            keys = sorted({key for each in named for key in usage.closure(each)})
+            keys = sorted({*usage.closure(each) for each in named})
             used = [revision.declarations[key] for key in keys if key in revision.declarations]
             stacks: dict[tuple[str, ...], tuple[str, ...]] = {}
             for part in (e.compose for e in used if isinstance(e, m.Service) and e.compose):
@@ -97,7 +97,7 @@ def _dependencies_of(
     non_node_parts += [each.changed(command=None, python=None) for each in services]
 
     def files(names: Iterable[str]) -> set[str]:
-        return {path for name in names for path in modules.find(name, search_path)}
+        return {*modules.find(name, search_path) for name in names}
 
     nodes = files(each.python.partition(":")[0] for each in services if each.python)
     built: set[str] = set()
@@ -122,13 +122,13 @@ def _dependencies_of(
     copies = frozenset(
         reference.name for reference in named if reference.copied and not reference.role
     )
-    copies |= {path for each in services for path in each.env_files}
-    texts = [text for part in non_node_parts for text in _strings(part)]
+    copies |= {*each.env_files for each in services}
+    texts = [*_strings(part) for part in non_node_parts]
     helpers = files(reference.name for reference in named if not reference.copied)
     helpers |= files(name for text in texts for name in programs_in_command(text))
     helpers |= {path for path in copies if path.endswith(SUFFIX)}
     closures = modules.code(nodes, search_path), modules.code(helpers, search_path)
-    texts += [text for each in services for text in _strings((each.command, each.args))]
+    texts += [*_strings((each.command, each.args)) for each in services]
     texts += [source.name for each in services for need in each.needs for source in need.sources]
     return Dependencies(
         frozenset((plan.path, *plan.uses)),

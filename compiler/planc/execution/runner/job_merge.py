@@ -82,7 +82,7 @@ def merge_jobs(parts: Sequence[JobFolder], reports: Path) -> RunResult:
     """Make the jobs the last run of `reports`. The caller reads the outcomes from there."""
     jobs = [each.job for each in parts]
     manifest = RunManifest(
-        plans=sorted({plan for each in parts for plan in each.manifest.plans}),
+        plans=sorted({*each.manifest.plans for each in parts}),
         did_not_run=_omitted(parts),
         phases=_phases(parts),
         new_baseline=any(each.manifest.new_baseline for each in parts),
@@ -193,7 +193,7 @@ def _selected(part: JobFolder) -> list[str]:
 
 def _omitted(parts: Sequence[JobFolder]) -> list[OmittedScenario]:
     """Return the scenarios that no job ran, each once."""
-    selected = {name for part in parts for name in _selected(part)}
+    selected = {*_selected(part) for part in parts}
     rows = {
         (row.plan, row.line, row.title, *row.folders): row
         for part in parts

@@ -35,9 +35,9 @@ _TAG = re.compile(r"[\w-]+")
 
 def check_phases(phases: Sequence[str], compiled: Compiled, project: Project) -> None:
     """Raise UsageError if a phase is not a valid expression or names an unknown tag."""
-    named = [tag for phase in phases for tag in _tags_in(phase)]
-    known = {tag for plan in compiled.plans for tag in plan.tags}
-    known |= {tag for plan in compiled.plans for each in plan.scenarios for tag in each.all_tags}
+    named = [*_tags_in(phase) for phase in phases]
+    known = {*plan.tags for plan in compiled.plans}
+    known |= {*each.all_tags for plan in compiled.plans for each in plan.scenarios}
     if not known.issuperset(named):
         # A profile's phases also apply to a subset of the plans, so all tags of the project count.
         known.update(_tags_of(project))

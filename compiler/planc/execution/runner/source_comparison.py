@@ -29,7 +29,7 @@ def require_same_sources(
     jobs: Mapping[Path, SourceSnapshot], checkout: SourceSnapshot
 ) -> list[str]:
     """Return notes on what could not be compared. Raises UsageError."""
-    written = {name for each in jobs.values() for name in each.written}
+    written = {*each.written for each in jobs.values()}
     for path, job in jobs.items():
         if names := sorted(_differing(job, checkout, written)):
             is_local = any(
@@ -79,12 +79,12 @@ def _notes(
 ) -> Iterator[str]:
     everyone = [*jobs, checkout]
     known = [tracked(each) | each.untracked.keys() for each in everyone]
-    untracked = {name for each in everyone for name in each.untracked} - written
+    untracked = {*each.untracked for each in everyone} - written
     if names := sorted(e for e in untracked if is_source(e) and any(e not in k for k in known)):
         yield f"untracked sources that only some jobs have were not compared: {_few(names)}"
     if names := sorted(e for job in jobs for e in differing_untracked(job, checkout, written)):
         yield f"untracked files that differ were taken for the outputs of builds: {_few(names)}"
-    inputs = {name for each in everyone for name in tracked(each)}
+    inputs = {*tracked(each) for each in everyone}
     if names := sorted(e for e in written if e in inputs or (is_source(e) and e in known[-1])):
         yield f"files that changed while a job ran were not compared: {_few(names)}"
     if not all(each.is_complete for each in everyone):

@@ -256,7 +256,7 @@ def _comments_on(scenario: Scenario, part: Sequence[Scenario]) -> Iterator[str]:
     if scenario in part[1:2]:
         yield from (_OTHER_CAUSES, "")
     if scenario is not part[0]:
-        common = {note for each in part if each is not scenario for note in each.notes}
+        common = {*each.notes for each in part if each is not scenario}
         yield from _wrap(*(each for each in scenario.notes if each not in common))
     if scenario.has_passed:
         yield _UNRELIABLE

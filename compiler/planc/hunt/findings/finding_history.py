@@ -194,7 +194,7 @@ def _faults_with_clusters(statements: object, base: BaseScenario) -> Iterator[tu
     for fault in walk(statements):
         if not isinstance(fault, n.Fault) or fault.kind in HEALING_FAULTS:
             continue
-        words = {word for target in fault.targets for word in words_in(target)}
+        words = {*words_in(target) for target in fault.targets}
         for model in models:
             if len(models) == 1 or words & {model.cluster.rpartition(".")[2], *model.nodes}:
                 yield fault, model.cluster

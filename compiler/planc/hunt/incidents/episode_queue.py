@@ -119,7 +119,7 @@ class EpisodeQueue:
         firsts = (batch[0].episode for batch in self._waiting)
         sharing = sum(not (each.is_late or each.incident.changes_cluster) for each in firsts)
         each_gets = clusters // max(sharing, 1)
-        parts = [part for each in (*claimed, *planned) for part in _deal(each, each_gets)]
+        parts = [*_deal(each, each_gets) for each in (*claimed, *planned)]
         parts += filter(None, unclaimed)
         self._waiting = sorted(parts, key=lambda batch: self._turn_of(batch[0]))
 

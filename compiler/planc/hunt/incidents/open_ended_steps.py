@@ -36,7 +36,7 @@ def open_ended_steps(trial: Trial, episode: Episode, text: Callable[[n.Node], st
     awaits_majority &= first.peer not in (None, Peer.ALL)
     if first.peer is Peer.EACH and awaits_majority:
         turns = ([(first, each.kind, text(each))] for each in statements)
-        return [step for turn in turns for step in steps_in_turn(turn, cluster)]
+        return [*steps_in_turn(turn, cluster) for turn in turns]
     # A `restart` without a duration ends at once.
     is_whole = len(faults) == len(statements) and all(e.kind != "restart" for e in statements)
     if is_whole and (awaits_majority or any(each.ends_at_failover for each in faults)):

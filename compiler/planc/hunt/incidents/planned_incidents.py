@@ -28,7 +28,7 @@ def _calls_library(base: BaseScenario, trial: Trial, episode: Episode) -> bool:
 
 def _is_same_outage(called: Incident, trial: Trial) -> bool:
     """An incident such as "crashes" hits all nodes at once if the plans tolerate that."""
-    match called.faults, [each for fault in trial.schedule for each in fault.statements]:
+    match called.faults, [*fault.statements for fault in trial.schedule]:
         case (fault,), [n.Fault(kind=kind, targets=(n.AllOf(),))]:
             return fault.peer is Peer.ALL and kind in fault.kinds
     return False

@@ -164,7 +164,7 @@ class PointsStage:
             attempt.record_undecided(*doubt)
             self._unresolved.add("unconfirmed", trial, doubt[1], result.folder)
         else:
-            changes = [each for fault in result.faults for each in fault.rolled_back]
+            changes = [*fault.rolled_back for fault in result.faults]
             with self.queue.lock:
                 attempt.outcome = TrialOutcome.PASSED
                 add_partial_cuts(known, attempt, changes, task.seed)

@@ -48,7 +48,7 @@ class PointSubject:
         """The nodes of stock servers. Without a service of the project, they are what it tests."""
         models = self.base.fault_models
         has_own = not all(each.is_stock for each in models)
-        return [node for each in models if each.is_stock and has_own for node in each.nodes]
+        return [*each.nodes for each in models if each.is_stock and has_own]
 
     @property
     def restarted(self) -> list[str]:
@@ -83,7 +83,7 @@ def subjects_of(bases: Sequence[BaseScenario], unsupported: Collection[str]) -> 
     between peers, which the incidents lose too.
     """
     loads = distinct_loads([each for each in bases if each.operations])
-    subjects = [e for base in loads for e in _subjects(base, unsupported, named=len(loads) > 1)]
+    subjects = [*_subjects(base, unsupported, named=len(loads) > 1) for base in loads]
     return sorted(subjects, key=_place)
 
 

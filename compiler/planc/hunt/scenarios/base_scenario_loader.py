@@ -135,11 +135,10 @@ def load_base_scenarios(
     unused = {} if unused is None else unused
     facts, models = _read_project(project, plans)
     bases = [
-        base
+        *loader.base_scenarios(backend, unused)
         for path in plans
         if path in models
         for loader in _loaders(facts, models[path])
-        for base in loader.base_scenarios(backend, unused)
     ]
     loaded = [base for base in bases if base.target_load.workloads] or bases
     checked = [base for base in loaded if base.has_checks] or loaded
@@ -167,7 +166,7 @@ def load_cases(project: Project, plan: str, line: int, backend: str) -> list[Bas
     if plan not in models:
         return []
     loaders = _loaders(facts, models[plan])
-    return [base for each in loaders for base in each.base_scenarios(backend, {}, line)]
+    return [*each.base_scenarios(backend, {}, line) for each in loaders]
 
 
 def _loaders(facts: _ProjectFacts, plan: m.Plan) -> Iterator[_PlanLoader]:
@@ -347,7 +346,7 @@ class _PlanLoader:
             if not isinstance(statement, n.AfterScenario):
                 steps.add(statement, is_target=statement is target)
         # Shrinking removes checks, and only some trials include the scenario's own faults.
-        always: list[n.Node] = [workload for each in runs for workload in each.workloads]
+        always: list[n.Node] = [*each.workloads for each in runs]
         retaining = list(retaining_steps(plan, scenario, names, always))
         selected[:0] = retaining
         own = [each for each in node.body if isinstance(each, _OWN)]
@@ -511,7 +510,7 @@ class _Steps:
         self._is_guess = not any(map(is_declared, walk(scenario)))
         set_up = takewhile(lambda each: not isinstance(each, n.Run), scenario.body)
         self._awaited = [each.condition for each in set_up if isinstance(each, n.WaitUntil)]
-        self._variables = {name for each in scenario.body for name in written_names(each)}
+        self._variables = {*written_names(each) for each in scenario.body}
 
     def add(self, statement: n.Node, *, is_target: bool) -> None:
         if is_target:

@@ -61,7 +61,7 @@ def explain_checks(
     spans = {each.span for each in walk(tuple(checks))} - {GENERATED}
     after_load = after_fault = False
     updates = (each for each in scenario.body if not isinstance(each, n.Let))
-    changing = {name for each in updates for name in written_names(each)}
+    changing = {*written_names(each) for each in updates}
     for statement in scenario.body:
         for check in (each for each in walk(statement) if isinstance(each, CHECKS)):
             if check in checks or any(part.span in spans for part in walk(check)):

@@ -185,7 +185,7 @@ def build_fault_models(
     `tested` is the result of `collect_tested_faults`, and `config` is `hunt` of planc.yaml.
     """
     everything = clusters_of(plan, scenario)
-    all_nodes = [node for cluster in everything for node in cluster.node_names]
+    all_nodes = [*cluster.node_names for cluster in everything]
     clusters = [cluster for cluster in everything if not _is_job(plan, cluster)]
     in_stack = is_stack(everything)
     nodes = {
@@ -399,7 +399,7 @@ def infer_tolerated(tested: FaultKinds, *, allows_crash: bool = False) -> FaultK
         kinds |= {"crash"}
     if "upgrade" in kinds:
         kinds |= {"restart"}
-    related = {kind for group in RELATED_KINDS if kinds.intersection(group) for kind in group}
+    related = {*group for group in RELATED_KINDS if kinds.intersection(group)}
     # To tolerate damage to one file says nothing about the others.
     incidents = (kinds & INCIDENT_KINDS) - DAMAGING
     return FaultKinds(DELAY_KINDS | related | incidents, tested.cluster_wide)

@@ -271,7 +271,7 @@ def _lets(name: n.Name, item: n.Expr) -> list[n.Let]:
     if not isinstance(name, n.Unpacking):
         return [n.Let(GENERATED, name, item)]
     parts = enumerate(name.parts)
-    return [let for at, each in parts for let in _lets(each, n.Index(GENERATED, item, number(at)))]
+    return [*_lets(each, n.Index(GENERATED, item, number(at))) for at, each in parts]
 
 
 def _first(values: n.Expr) -> n.Expr:

@@ -105,7 +105,7 @@ def _with_planned_values(body: Sequence[n.Node], selected: Sequence[n.Node]) -> 
     """Drop what reads a variable that has missed a `set`, or whose block was dropped."""
     kept, missed = set(map(id, selected)), set[str]()
     # A watch also sees the values that later lines set, and a trial may lack any of those lines.
-    updated = {name for each in body for name in updated_names(each)}
+    updated = {*updated_names(each) for each in body}
 
     def is_valid(statement: n.Node) -> bool:
         watches = tuple(each for each in walk(statement) if isinstance(each, WATCHES))

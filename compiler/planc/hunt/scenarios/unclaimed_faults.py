@@ -44,7 +44,7 @@ class UnclaimedFault:
 
 
 def unclaimed_kinds(base: BaseScenario) -> Sequence[str]:
-    return sorted({kind for model in base.fault_models for kind in model.unclaimed})
+    return sorted({*model.unclaimed for model in base.fault_models})
 
 
 def scheduled_unclaimed(trial: Trial) -> list[UnclaimedFault]:
@@ -66,7 +66,7 @@ def injected_unclaimed(
     planned = scheduled_unclaimed(trial)
     for each in walk(tuple(trial.script or ())):
         planned += _unclaimed(trial, each) if isinstance(each, n.Fault) else []
-    found = [e for each in planned for e in _as_injected(each, result, violation)]
+    found = [*_as_injected(each, result, violation) for each in planned]
     if result.excess_down and trial.episode is None:
         found += _excess(trial, result.excess_down)
     return found

@@ -422,7 +422,7 @@ def _excess_down(trial: Trial, faults: Sequence[FaultSummary]) -> int:
     excess = 0
     for time in (each.start for each in outages):
         active = (e for e in outages if e.start <= time < (e.end or float("inf")))
-        down = {node for each in active for node in each.targets}
+        down = {*each.targets for each in active}
         for model in trial.base.fault_models:
             count = sum(model.spelling_of(node) is not None for node in down)
             excess = max(excess, count if count > model.max_down else 0)

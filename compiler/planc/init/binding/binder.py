@@ -182,7 +182,7 @@ class _Binder:
 
     def _keep_unchanged_texts(self, step: Step, same_record: Sequence[Step]) -> None:
         """An edit that sends the title of its record again must not rename the record."""
-        known = {slot for earlier in same_record for slot in earlier.slots}
+        known = {*earlier.slots for earlier in same_record}
         if step.action and sum(slot.is_typed for slot in step.body_slots) == 1:
             # The only text of an action may be the key that another action has chosen.
             for other in self._bound.steps:

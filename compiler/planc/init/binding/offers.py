@@ -111,7 +111,7 @@ class Page:
         values = values_at(self.document, place.selector)
         if not place.pattern:
             return values
-        return [found for each in values for found in re.findall(place.pattern, each)]
+        return [*re.findall(place.pattern, each) for each in values]
 
     def _may_have(self, value: str) -> bool:
         """Most pages lack most values, which this shows without parsing them."""

@@ -161,7 +161,7 @@ class Proposals:
             rank = _Rank.NEW_VALUE if is_new_id else _Rank.SPARE_NUMBER
             ranked[rank] = [Unique(self._index, INTEGER)]
         ranked[_Rank.RECORDED] = [self._as_recorded(name, value)]
-        options = [option for rank in sorted(ranked) for option in ranked[rank]]
+        options = [*ranked[rank] for rank in sorted(ranked)]
         return Slot(name, value, options, is_choice and is_plain(use.value))
 
     def _use_of(self, name: str, value: str | int, outer: str) -> Use:

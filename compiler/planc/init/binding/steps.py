@@ -323,7 +323,7 @@ class Step:
 
     @property
     def slots(self) -> list[Slot]:
-        headers = [each for pieces in self.headers.values() for each in slots_of(pieces)]
+        headers = [*slots_of(pieces) for pieces in self.headers.values()]
         query = (each for _, each in self.query)
         return [*slots_of(self.path), *query, *headers, *_slots_in(self.sent_body)]
 
@@ -373,9 +373,7 @@ class Step:
     def selectors(self) -> list[str]:
         """The parts of the route in its query, such as `Task` for `controller=TaskController`."""
         slots = (each for _, each in self.query if each.name in self.routing)
-        return [
-            e for slot in slots for e in slot.recorded.removesuffix(slot.name.title()).split("/")
-        ]
+        return [*slot.recorded.removesuffix(slot.name.title()).split("/") for slot in slots]
 
     @property
     def label(self) -> str:
@@ -433,7 +431,7 @@ class BoundRequests:
 
     @property
     def slots(self) -> list[Slot]:
-        return [slot for step in self.steps for slot in step.slots]
+        return [*step.slots for step in self.steps]
 
     def loosen_patterns(self, parts: Collection[str]) -> None:
         """Let the patterns that find an id in a link accept anything for some parts of its path."""

@@ -101,7 +101,7 @@ def cluster_plan(
             f"--nodes must be from {_FEWEST_NODES} to {LOCAL_NODES.most:g}, but is {count}",
             "write --nodes 3, or leave it out for a service with one node",
         )
-    values = [each for word in options.words() for each in _VALUE.findall(word)]
+    values = [*_VALUE.findall(word) for word in options.words()]
     ports = ClusterPorts.of(_PORT.findall(" ".join(values)), fixed_ports)
     program = _command(_from_root(root, client_program)) if client_program else None
     client = ClusterClient.for_ports(list(ports.numbers), data, program)

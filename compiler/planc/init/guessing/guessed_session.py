@@ -229,7 +229,7 @@ def _must_grow(write: ExampleRequest, read: ExampleRequest, fresh: Response) -> 
 def _list_lengths(value: object) -> list[int]:
     """A list may be inside an envelope."""
     if isinstance(value, dict):
-        return [length for field in value.values() for length in _list_lengths(field)]
+        return [*_list_lengths(field) for field in value.values()]
     return [len(value)] if isinstance(value, list) else []
 
 

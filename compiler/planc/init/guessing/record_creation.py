@@ -119,7 +119,7 @@ class Creation:
     def _possible_ids(self, sent: ExampleRequest) -> dict[Key, object]:
         if sent.chosen_key:
             return {"key": filled(sent.chosen_key, self._number)}
-        names = {name for step in self.steps() for name in [*step.request.parameters][-1:]}
+        names = {*[*step.request.parameters][-1:] for step in self.steps()}
         fields = ((str(place[1]), value) for place, value in leaves(sent.json) if len(place) == 2)
         typed = [(name, value) for name, value in fields if self._has_number(value)]
         named = [(name, value) for name, value in typed if name in ("id", "key", *names)]

@@ -134,7 +134,7 @@ def add_hints(hints: SourceHints, text: str) -> None:
     hints.prefixes += [each for each in dict.fromkeys(own_prefixes) if each not in hints.prefixes]
     source = "\n".join(lines)
     read = ["".join(groups) for groups in _ACCESS.findall(source)]
-    read += [name for names in _DESTRUCTURING.findall(source) for name in re.findall(r"\w+", names)]
+    read += [*re.findall(r"\w+", names) for names in _DESTRUCTURING.findall(source)]
     declared = _declared(source)
     starts = list(_TYPE_NAME.finditer(source))
     for start, end in zip(starts, [*(each.start() for each in starts[1:]), None], strict=False):

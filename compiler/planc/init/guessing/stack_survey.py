@@ -223,7 +223,7 @@ def _without_repeats(
     """Drop the operations that another entry point forwards to this one, and then empty entries."""
     for entry in entries:
         proxies = [each for each in entries if (each.service, entry.service) in links]
-        own = entry.exercised - {label for each in proxies for label in each.exercised}
+        own = entry.exercised - {*each.exercised for each in proxies}
         # The requests of a session with writes depend on each other.
         if own != entry.exercised and all(each.startswith("GET ") for each in own):
             entry.exchanges = [

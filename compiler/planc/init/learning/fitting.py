@@ -47,7 +47,7 @@ class Fitter:
         bound = self._bound
         self._set_up()
         self._log_in()
-        needed = {index for step in bound.steps for index in step.needs}
+        needed = {*step.needs for step in bound.steps}
         for step in bound.steps:
             if step.is_read or step.index in (*bound.account, *self._unusable):
                 continue

@@ -90,7 +90,7 @@ class Learner:
             if step.index not in self._bound.omitted and is_action_link(self._bound, step):
                 left_out[step] = Obstacle.LINK
         writes = {write.step.index: write for write, _ in results}
-        shown = [e for write, visits in results for e in self._showing(write, visits[0])]
+        shown = [*self._showing(write, visits[0]) for write, visits in results]
         refusals, numbers = self._fill(results)
         for write, visits in results:
             # A page that names one record may list the others too, up to a limit.

@@ -83,7 +83,7 @@ class _Learning:
             if has_containers(self._order.stack):
                 return found
             # planc polls the status of a bundled database, even if the service never connects.
-            linked = {name for link in self._networks.links for name in link}
+            linked = {*link for link in self._networks.links}
             return found & (linked | self._order.published)
 
         return reached

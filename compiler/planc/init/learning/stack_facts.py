@@ -58,7 +58,7 @@ class StackFacts:
     def reached(self) -> set[str]:
         """The services that receive packets when the plan's requests are sent."""
         reads = self.learned_load.reads.values()
-        found = {name for each in (*reads, *(e.reaches for e in self.writes)) for name in each}
+        found = {*each for each in (*reads, *(e.reaches for e in self.writes))}
         return found | {each.entry_point.service for each in self.assumed}
 
     @property

@@ -116,7 +116,7 @@ def _order(root: Path, stack: Stack, jobs: Sequence[str], notes: list[str]) -> S
         names,
         published_entries(stack, names),
         own or names,
-        [path for each in folders.values() for path in each] or [root],
+        [*each for each in folders.values()] or [root],
         {each.name: health_paths(each) for each in services},
         {
             file.path: file.service

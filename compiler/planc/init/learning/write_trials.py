@@ -117,7 +117,7 @@ class WriteTrials:
             write = Write(step, acknowledgement_of(self._bound, step, pages))
             write.footprint = self._stores.footprint(replays, self._before, trial.early, settled)
             step.table = next((each.table for each in write.footprint.marks), "")
-            found = [each for read in trial.reads for each in read.results()]
+            found = [*read.results() for read in trial.reads]
             blind = [e.read for e in trial.reads if e.hides_absence and write.footprint.marks]
             found = [each for each in found if each.step not in blind]
             # An update may move its record to another key.

@@ -97,7 +97,7 @@ class IncidentScenarios:
         self._crashed = [e for e in self._targets if e in self._own or e in exercise.transactional]
         writing = (exercise.writers | self._entry_points) - self._workers
         self._writers = [e for e in self._targets if e in self._own and e in writing]
-        used = {server for each in self._writers for server in self._used_by(each)}
+        used = {*self._used_by(each) for each in self._writers}
         self._reset_in_crash = [e for e in self._callers if e in used and e not in self._writers]
         if self._lacks(aimed.VANISH_AFTER_EACH):
             self._reset_in_crash = []

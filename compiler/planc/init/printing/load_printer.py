@@ -81,7 +81,7 @@ def _clients(bound: BoundRequests, write: Step) -> int:
 def _reads(learned_load: LearnedLoad) -> Iterator[Step]:
     """Yield the plain reads that test more of the system than the writes do."""
     steps = learned_load.bound.steps
-    reached = {name for each in learned_load.writes for name in each.reaches}
+    reached = {*each.reaches for each in learned_load.writes}
     entry_points = {each.step.entry_point for each in learned_load.writes}
     ranked = sorted(
         learned_load.reads,

@@ -94,7 +94,7 @@ def button_name(bound: BoundRequests, step: Step, label: str) -> str:
 
 def differences(step: Step, others: Sequence[Step]) -> list[str]:
     """Return the words of a request that others with its name lack, such as a field's name."""
-    shared = {word for each in others for word in _words(each)}
+    shared = {*_words(each) for each in others}
     return [each for each in _words(step) if each not in shared and 0 < len(each) <= _MAX_LENGTH]
 
 

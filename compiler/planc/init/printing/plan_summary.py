@@ -189,7 +189,7 @@ def plan_notes(plan: StackPlan, path: str, library: str) -> Iterator[str]:
     `path` is the plan's file, and `library` the one that starts services without containers.
     """
     facts, settings = plan.facts, {e: plan.stack.services[e].settings for e in plan.services}
-    known = {name for link in facts.links for name in link} | facts.reached
+    known = {*link for link in facts.links} | facts.reached
     if len(plan.services) > 1 and (alone := [e for e in plan.services if e not in known]):
         found = "no connection was seen" if facts.is_observed else "the files show no dependency"
         yield f"{found} to or from {_services(alone)}, so no connection is cut there"

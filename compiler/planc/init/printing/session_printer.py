@@ -93,7 +93,7 @@ class SessionPrinter(FlowValues):
         """
         last = write.step
         steps = [self.bound.steps[each] for each in self.bound.prerequisites(last)]
-        values = {each for step in (*steps, last) for each in self.parameters(step)}
+        values = {*self.parameters(step) for step in (*steps, last)}
         numbers = sorted(each for each in values if isinstance(each, int))
         if not steps and not after:
             return self.operation(last), len(numbers)

@@ -24,7 +24,7 @@ def verdict_gaps(facts: StackFacts, draft: Draft) -> list[str]:
 
 
 def _gaps(facts: StackFacts) -> Iterator[str]:
-    rejected = [each for entry in facts.entries for each in entry.rejected]
+    rejected = [*entry.rejected for entry in facts.entries]
     if broken := [each.label for each, status in rejected if status >= 500 and _is_valid(each)]:
         yield f"an answer without a server error to {', '.join(broken)}"
     yield from facts.doubts

@@ -99,8 +99,8 @@ class _Folding:
 
     def _unlist_pages(self) -> None:
         requests = self.replayed.requests
-        in_forms = {index for each in requests if each.is_form for index in each.own_pages}
-        givers = {index for each in requests for index in _givers_with_line(each)}
+        in_forms = {*each.own_pages for each in requests if each.is_form}
+        givers = {*_givers_with_line(each) for each in requests}
         known: set[Touch] = set()
         for read in (each for each in requests if each.purpose is Purpose.READ):
             index, effect = read.step.index, self._lasting_effect(read)

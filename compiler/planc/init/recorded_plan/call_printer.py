@@ -70,7 +70,7 @@ class CallPrinter:
         with ExitStack() as undo:
             for slot, variant in replayed.varied.items():
                 slot.try_out(variant, undo)
-            self.lines = [line for request in self._listed for line in self._lines(request)]
+            self.lines = [*self._lines(request) for request in self._listed]
 
     def _lines(self, request: ReplayedRequest) -> Iterator[str]:
         client, results = self._client(request), self._results(request)

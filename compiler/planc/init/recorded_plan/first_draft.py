@@ -66,7 +66,7 @@ def _before_last_logouts(
 ) -> Iterator[ReplayedRequest]:
     """No restore brings back a session in memory, so a user who is done stays logged in."""
     done: set[int | None] = set()
-    givers = {index for request in requests for index in request.step.needs}
+    givers = {*request.step.needs for request in requests}
     for at, request in enumerate(requests):
         if request.purpose is Purpose.LOGIN:
             rest = [later for later in requests[at:] if later.user == request.user]

@@ -168,7 +168,7 @@ def _anywhere(element: Element, typed: set[str]) -> Iterator[str]:
     own = names_of(element, typed)
     yield from own
     outer = list(islice(element.ancestors(), _MAX_ANCESTORS))
-    around = [name for each in outer for name in names_of(each, typed)]
+    around = [*names_of(each, typed) for each in outer]
     yield from (f"{name} {inner}" for name in around for inner in (*own[:1], element.tag))
     yield element.tag
     numbered = f"{element.tag}:nth-of-type({element.position})"

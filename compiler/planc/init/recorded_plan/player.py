@@ -157,7 +157,7 @@ class Player:
             return is_elsewhere and not request.leads_back
         if recorded.status != 200 or recorded.json is not None:
             return False
-        typed = {word for slot in self._replayed.bound.slots for word in words_of(slot.recorded)}
+        typed = {*words_of(slot.recorded) for slot in self._replayed.bound.slots}
         phrases = [
             text
             for text in new_texts(self._replayed.bound, recorded)

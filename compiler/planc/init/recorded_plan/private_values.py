@@ -49,7 +49,7 @@ class PrivateValues:
     def to_try(self, request: ReplayedRequest, earlier: Sequence[ReplayedRequest]) -> Values:
         """Return the values of a request that need a replay, and decide on the others."""
         step, made_up = request.step, self.made_up_in(earlier)
-        typed_words = {word for value in made_up for word in words_of(value)}
+        typed_words = {*words_of(value) for value in made_up}
         is_login = step.index in self._replayed.bound.logins
         found: Values = {}
         for slot in step.slots:

@@ -104,7 +104,7 @@ class ReplayedRecording:
         """The words of the values that a plan must not have, except those of its routes."""
         slots = (e for e in self.bound.slots if isinstance(e.origin, MadeUp | Credential))
         parts = (part for step in self.bound.steps for part in step.path if isinstance(part, str))
-        return {word for slot in slots for word in words_of(slot.recorded)}.difference(parts)
+        return {*words_of(slot.recorded) for slot in slots}.difference(parts)
 
     def request_at(self, index: int) -> ReplayedRequest:
         return next(request for request in self.requests if request.step.index == index)

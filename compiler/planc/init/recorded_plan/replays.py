@@ -236,7 +236,7 @@ def _without_idle_reads(replayed: ReplayedRecording) -> Iterator[ReplayedRequest
     """Each trial sends all reads, so one is repeated only if a write has come in between."""
     origins = (slot.origin for request in replayed.requests for slot in request.step.slots)
     givers = {origin.step for origin in origins if isinstance(origin, Given)}
-    in_forms = {index for request in replayed.requests for index in request.own_pages}
+    in_forms = {*request.own_pages for request in replayed.requests}
     seen: set[object] = set()
     for request in replayed.requests:
         step, cookies = request.step, request.page.cookies if request.page else {}

@@ -39,7 +39,7 @@ def read_har(paths: Sequence[Path], stack: Stack) -> Recording:
     """Return the requests to the application in some files, by their time. Raises UsageError."""
     finder, notes = EntryPointFinder(stack), list[str]()
     paths = list({path.absolute(): path for path in paths}.values())
-    found = [each for path in paths for each in _read_file(path, finder, notes)]
+    found = [*_read_file(path, finder, notes) for path in paths]
     if all(started for started, _ in found):
         found.sort(key=lambda each: each[0] or datetime.min)
     made_at = (found[0][0] or datetime.now(UTC)).astimezone(UTC)

@@ -90,7 +90,7 @@ def _verbs(timeline: StaticTimeline) -> dict[str, set[str]]:
 def _names_for(by_workload: dict[str, set[str]], workload: m.Reference | None) -> set[str]:
     if workload is not None:
         return by_workload.get(workload.key, set())
-    return {name for names in by_workload.values() for name in names}
+    return {*names for names in by_workload.values()}
 
 
 def _check_history(

@@ -60,7 +60,7 @@ def _generated_roles(client: m.Client, workload: m.Workload, name: str) -> Itera
 
     In a flow, these are the roles of the flow's parameters, whatever the operation calls them.
     """
-    called = {step for each in client.operations for step in each.calls}
+    called = {*each.calls for each in client.operations}
     chosen = dict(workload.mix) or {each.name for each in client.operations} - called
     if (operation := client.operation(name)) is None:
         return

@@ -39,7 +39,7 @@ _EXAMPLE = """
 )
 def check(plan: Subject) -> Iterator[Finding]:
     clusters = [each for each in m.walk(plan.plan) if isinstance(each, m.Cluster)]
-    awaited = {key for each in clusters for key in m.references((each.settings, each.depends))}
+    awaited = {*m.references((each.settings, each.depends)) for each in clusters}
     keys = (line.service.key for each in clusters if each.key in awaited for line in each.members)
     for key in dict.fromkeys(keys):
         service = plan.plan.find(key)

@@ -69,7 +69,7 @@ def check(plan: Subject) -> Iterator[Finding]:
         for statement, expectation, _ in timeline.expectations(m.ExpectHistory):
             if expectation.property in _READ_PROPERTIES and not expectation.negated:
                 groups = _checked_groups(timeline, expectation)
-                loads = [load for group in groups for load in group]
+                loads = [*group for group in groups]
                 if all(_reads_nothing_written(group) for group in groups) and _reads(loads):
                     yield _finding(statement, loads)
 

@@ -108,7 +108,7 @@ def _parameter_names(node: n.Scenario | n.FaultDeclaration) -> list[n.Name]:
     """Return the names that are in scope throughout a scenario or fault."""
     if isinstance(node, n.FaultDeclaration):
         return list(node.parameters)
-    columns = [name for each in node.body if isinstance(each, n.Cases) for name in each.columns]
+    columns = [*each.columns for each in node.body if isinstance(each, n.Cases)]
     return [*(name for loop in node.loops for name in bound_names(loop.name)), *columns]
 
 

@@ -66,7 +66,7 @@ class Timed[V: Values]:
 
     @property
     def children(self) -> list[Timed[V]]:
-        return [each for body in self.bodies for each in body]
+        return [*body for body in self.bodies]
 
     @property
     def path(self) -> list[Timed[V]]:

@@ -75,7 +75,7 @@ def _explanation(pair: Pair) -> list[str]:
 def junit_suites(results: Results) -> list[TestSuite]:
     """Return one suite per plan, with a case for each healthy run and each pair."""
     suites = [
-        TestSuite(f"controls {plan}", [case for each in scenarios for case in _cases(each)])
+        TestSuite(f"controls {plan}", [*_cases(each) for each in scenarios])
         for plan, scenarios in groupby(results.scenarios, lambda each: each.plan)
     ]
     if results.missed_gate:

@@ -121,7 +121,7 @@ class Matrix:
     @property
     def findings(self) -> list[str]:
         """One sentence for each missed bug and each scenario that does not pass without a bug."""
-        return [sentence for row in self.rows for sentence in self._findings_of(row)]
+        return [*self._findings_of(row) for row in self.rows]
 
     @property
     def remarks(self) -> list[str]:
@@ -142,7 +142,7 @@ class Matrix:
 
     def _incidental_catch(self, bug: str) -> str:
         """Return a note if a bug was caught, but not by a safety property."""
-        catches = [catch for row in self.rows for catch in row.caught_by(bug)]
+        catches = [*row.caught_by(bug) for row in self.rows]
         if not catches or any(catch.is_safety for catch in catches):
             return ""
         kinds = " and ".join(dict.fromkeys(catch.kind for catch in catches))

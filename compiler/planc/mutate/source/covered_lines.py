@@ -38,7 +38,7 @@ def _is_test_code(path: Path) -> bool:
 
 
 def files_in(ran: CoveredLines) -> set[str]:
-    return {path for files in ran.values() for path in files}
+    return {*files for files in ran.values()}
 
 
 def helper_files(compiled: Compiled, root: Path) -> set[str]:

@@ -124,7 +124,7 @@ class _MutantRunner:
             self._covered = read_covered_lines(self.compiled, request)
             mutants = []
             for path in self._files:
-                lines = {line for plan in self._covered.values() for line in plan.get(path, ())}
+                lines = {*plan.get(path, ()) for plan in self._covered.values()}
                 if not lines:
                     self.observer.file_skipped(path)
                 mutants += generate_mutants(path, (copy / path).read_bytes(), lines)

@@ -65,7 +65,7 @@ def join_chunks(parts: Sequence[ChunkLayout]) -> list[str]:
 
     Every chunk except the first must start with a top-level line.
     """
-    top_lines = [top for part in parts for top in part.top_lines]
+    top_lines = [*part.top_lines for part in parts]
     blanks = separate_declarations([top.line for top in top_lines], list(_blanks(parts)))
     rendered = list(_render_lines(top_lines))
     chunks: list[str] = []

@@ -26,7 +26,7 @@ class Actions:
             overlapping = (x for x in self.found if x.span.start <= end and start <= x.span.end)
             result = [self._fix(each) for each in overlapping]
         # Editors run this action on saving, where a guess would go unnoticed.
-        edits = [edit for each in select_edits(self.found).values() for edit in each]
+        edits = [*each for each in select_edits(self.found).values()]
         if wanted(FIX_ALL) and edits:
             title = "Fix all auto-fixable problems"
             result.append(lsp.CodeAction(title, kind=FIX_ALL, edit=self._edit(edits)))

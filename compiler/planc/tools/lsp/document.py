@@ -115,6 +115,6 @@ class Document:
 
     def tree(self) -> n.File:
         """Return the file as one tree. Its spans are relative to each chunk."""
-        items = [item for each in self.positioned for item in each.chunk.items]
+        items = [*each.chunk.items for each in self.positioned]
         rest = tuple(item for item in items if not isinstance(item, n.Header))
         return n.File(self.source.span(0, 0), self.header, rest)  # type: ignore[arg-type]

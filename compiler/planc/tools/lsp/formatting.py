@@ -66,7 +66,7 @@ def is_valid(document: Document) -> bool:
     if document.source.problems or not all(each.chunk.is_valid for each in document.positioned):
         return False
     found: list[Diagnostic] = []
-    items = [item for each in document.positioned for item in each.chunk.items]
+    items = [*each.chunk.items for each in document.positioned]
     check_order(items, TreeBuilder(document.source, found))
     return not found
 

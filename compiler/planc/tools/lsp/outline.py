@@ -28,9 +28,7 @@ class Outline:
         self.positions = positions
 
     def symbols(self) -> list[lsp.DocumentSymbol]:
-        return [
-            each for positioned in self.document.positioned for each in self._of_chunk(positioned)
-        ]
+        return [*self._of_chunk(positioned) for positioned in self.document.positioned]
 
     def _of_chunk(self, positioned: PositionedChunk) -> Iterator[lsp.DocumentSymbol]:
         for node in positioned.chunk.items:

@@ -229,7 +229,7 @@ class Project:
     def lone_services(self, document: Document) -> Iterator[tuple[str, Document, DeclarationSite]]:
         """Yield the services that are their own clusters."""
         trees = (each.tree() for each in self.reach(document.path))
-        placed = {name for tree in trees for name in placed_services(tree)}
+        placed = {*placed_services(tree) for tree in trees}
         for name, file, found in self.declared(document):
             if found.declaration.kind == "service" and placed.isdisjoint(
                 (name, found.declaration.node.name.id)

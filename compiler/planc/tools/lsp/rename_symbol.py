@@ -24,7 +24,7 @@ _RENAMABLE_KINDS = frozenset(
      "variable",
      "parameter", "loop", "column", "alias", "operation", "param", "state"}
 )  # fmt: skip
-_VERBS = {name for verb in VERBS.values() for name in verb.names}
+_VERBS = {*verb.names for verb in VERBS.values()}
 _REJECTION_REASONS = {
     "port": "a port name is also used by programs and strings outside the plans",
     "role": "a role name is significant: `leader(store)` depends on it",

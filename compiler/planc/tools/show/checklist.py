@@ -77,7 +77,7 @@ class _Checklist:
             yield ChecklistEntry(Role.ADDS, f"{added.kind}s", added.description)
         for name, tag in verdict_tags_among((*self.plan.tags, *self.scenario.tags)).items():
             yield ChecklistEntry(Role.TAG, name, tag.effect)
-        of_rows = {tag for row in row_details(self.scenario) for tag in row.tags}
+        of_rows = {*row.tags for row in row_details(self.scenario)}
         for name in sorted(of_rows & VERDICT_TAGS.keys()):
             yield ChecklistEntry(
                 Role.TAG, name, f"in the rows with this tag, {VERDICT_TAGS[name].effect}"
@@ -93,7 +93,7 @@ class _Checklist:
     def contents(self) -> Has:
         facts = self.facts
         clusters = (*map(self.plan.find, self.scenario.clusters), *self.scenario.own_clusters)
-        checked = {each for test in self.tests for each in test.checked}
+        checked = {*test.checked for test in self.tests}
         loaded = (test for test in self.tests if test.trace.loads)
         left = {each.kind for test in loaded for each in test.trace.faults if test.is_left(each)}
         may_exit = self.scenario.mortal or any(each.mortal for each in self.services)

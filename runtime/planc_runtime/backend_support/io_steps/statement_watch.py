@@ -141,7 +141,7 @@ class StatementWatches:
         return watch
 
     def instructions(self, node: str) -> dict[str, object]:
-        holds = [hold for watch in self.watches for hold in watch.holds]
+        holds = [*watch.holds for watch in self.watches]
         return {
             "reports": bool(self.watches),
             "epoch": self.epoch,

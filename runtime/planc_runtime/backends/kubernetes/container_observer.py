@@ -262,7 +262,7 @@ class ContainerObserver:
         """Return the end of the log of the last pod that a hook has run."""
         for pod in reversed(self._pods.values()):
             if name in (pod.state.pod, controller_of(pod.state.body).get("name")):
-                lines = [line for each in pod.containers.values() for line in each.last_lines()]
+                lines = [*each.last_lines() for each in pod.containers.values()]
                 shown = "".join(f"\n    {line}" for line in lines[-_TAIL_LINES:]) or " none"
                 return f"the last lines of pod {pod.state.pod}:{shown}"
         return ""

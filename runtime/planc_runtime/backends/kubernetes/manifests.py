@@ -35,7 +35,7 @@ for _tag in ("timestamp", "value"):
 
 async def render(release: Release, client: Client, *, upgrade: bool = False) -> list[Object]:
     """Return the objects of a release in the order of their creation. Raises CannotRun."""
-    objects = [each for path in _files(release) for each in parse(_read(path), path.name)]
+    objects = [*parse(_read(path), path.name) for path in _files(release)]
     if release.chart is not None:
         text = await _helm_template(release, client, upgrade)
         objects += parse(text, f"the output of the chart {Path(release.chart).name}")
@@ -79,7 +79,7 @@ def parse(content: bytes, source: str) -> list[Object]:
         where = f"{source}:{mark.line + 1}" if mark else source
         problem = getattr(error, "problem", None) or "it is not text"
         raise CannotRun(f"{where} is not valid YAML: {problem}") from None
-    return [each for document in documents for each in _objects(document, source)]
+    return [*_objects(document, source) for document in documents]
 
 
 def _objects(document: Any, source: str) -> Iterator[Object]:

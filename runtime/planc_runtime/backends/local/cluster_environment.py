@@ -157,7 +157,7 @@ class LocalWorld(InterceptedWorld):
         """See `IsolatesFiles`."""
         found = list(self._supervisor.hindrances)
         if (view := self._private.view) is not None:
-            pids = [pid for node in self._nodes.values() for pid in self._pids(node)]
+            pids = [*self._pids(node) for node in self._nodes.values()]
             found += stale_readers(view.layers, pids)
         return found
 

@@ -69,7 +69,7 @@ def agreement_verdict(
         if any(each.comparison.is_intermittent for each in failed):
             measured += ", except in some reads"
         measured += left_out
-        lines = [line for each in failed[:_LISTED] for line in _lines(each, faults, keyed)]
+        lines = [*_lines(each, faults, keyed) for each in failed[:_LISTED]]
         witness = _witness(failed, subjects)
         verdict = Verdict(
             Result.FAILED, measured, evidence=lines, data=_data(failed), witness=witness

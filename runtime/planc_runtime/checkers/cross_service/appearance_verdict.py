@@ -155,8 +155,8 @@ def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> V
         notes.append(f"unexplained: {_other_rows(findings)}")
     elif findings.other_rows and not findings.found:
         notes.append(f"{_other_rows(findings)}; check that the query returns the id after `by`")
-    shown = [each for found in by_kind.values() for each in found[:_FIRST]]
-    rest = [each for found in by_kind.values() for each in found[_FIRST:_LISTED]]
+    shown = [*found[:_FIRST] for found in by_kind.values()]
+    rest = [*found[_FIRST:_LISTED] for found in by_kind.values()]
     lines = notes + [_line(each, faults) for each in (*shown, *rest)]
     lines += [f"and {n - _LISTED:,} more {k}" for k in by_kind if (n := counts[k]) > _LISTED]
     measured = ", ".join(f"{number:,} {kind}" for kind, number in counts.items() if number)

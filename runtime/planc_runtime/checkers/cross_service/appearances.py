@@ -144,7 +144,7 @@ def shown_effects(
     final = {each.node: each.ids for each in snapshots if each.final}
     if not (unknown and final):
         return []
-    rows, normalizer = [row for ids in final.values() for row in ids], Normalizer()
+    rows, normalizer = [*ids for ids in final.values()], Normalizer()
     normalizer.learn([*(each.id for each in requests), *rows])
     present = set(map(normalizer.key, rows))
     acknowledged = {normalizer.key(each.id) for each in requests if each.acknowledged}
@@ -214,10 +214,9 @@ class _Checker:
                 self._check_missing(snapshot, counts)
         findings.violations = list(self._violations.values())
         findings.awaited = [
-            request
+            *self._groups[key]
             for key in self._required
             if not all(self._is_right(key, each[key]) for each in latest.values())
-            for request in self._groups[key]
         ]
         findings.unidentified = [each for each in self._anonymous if each.acknowledged]
         findings.required = sum(self._required.values())

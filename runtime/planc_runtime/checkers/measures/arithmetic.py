@@ -31,7 +31,7 @@ def computed(symbol: str, operands: Sequence[Measurement]) -> Measurement:
         max((found for found, _ in by_node.values()), default=value),
         unit,
         max(each.samples for each in operands),
-        [line for each in operands for line in each.evidence],
+        [*each.evidence for each in operands],
         "; ".join(dict.fromkeys(each.reason for each in operands if each.reason)),
         {key: item for each in reversed(operands) for key, item in each.data.items()},
         {node: found for node, (found, _) in by_node.items()},
@@ -58,7 +58,7 @@ def _result(symbol: str, operands: Sequence[tuple[float, Bounds]]) -> tuple[floa
         [(value, (low, high))] = operands
         return abs(value), Bounds(max(low, -high, 0.0), max(-low, high))
     (left, left_ends), (right, right_ends) = operands
-    ends = [each for pair in product(left_ends, right_ends) for each in _at_ends(symbol, *pair)]
+    ends = [*_at_ends(symbol, *pair) for pair in product(left_ends, right_ends)]
     return _at_ends(symbol, left, right)[0], Bounds(min(ends), max(ends))
 
 

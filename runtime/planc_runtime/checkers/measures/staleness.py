@@ -83,7 +83,7 @@ def staleness(
     for operation in operations:
         if operation.outcome is not Outcome.FAIL:
             keys[canonical(operation.key)].append(operation)
-    all_ages = [age for found in keys.values() for age in _ages(found)]
+    all_ages = [*_ages(found) for found in keys.values()]
     _mark_unbounded_ages(all_ages, disturbed)
     ages = [age for age in all_ages if age.read.index in chosen]
     needed = least_samples(stat)
@@ -107,7 +107,7 @@ def _ages(operations: Sequence[Operation]) -> Iterator[_Age]:
     reads = [o for o in operations if o.f == "read" and o.outcome is Outcome.OK]
     writes = _writes(operations, reads)
     others = [o for o in operations if o.f not in _WRITES and o.f not in _OBSERVERS]
-    spans = [span for found in writes.values() for span in found]
+    spans = [*found for found in writes.values()]
     known = _Changes(spans)
     possible = _Changes([*spans, *((o.invoked, o.completed or inf) for o in others)])
     # For each value: when its writes began, and the latest end of those begun until then.

@@ -72,7 +72,7 @@ def _spans_of_senders(history: History) -> list[tuple[float, float]]:
 
 def _kept_data(fault: Fault, sessions: Sessions) -> bool:
     """Return whether the reads after a fault would have satisfied any session from before it."""
-    accesses = [each for session in sessions.by_process.values() for each in session.accesses]
+    accesses = [*session.accesses for session in sessions.by_process.values()]
     newest: dict[Hashable, Version] = {}
     for key, access in accesses:
         write = access.operation

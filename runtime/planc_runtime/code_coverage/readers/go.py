@@ -111,7 +111,7 @@ def unlinked_files(tree: SourceTree, paths: Collection[str]) -> dict[str, FileCo
     Files for other platforms and build tags are omitted.
     """
     go = require_tool("go", _INSTALL)
-    modules = [each for folders in modules_of(tree).values() for each in folders]
+    modules = [*folders for folders in modules_of(tree).values()]
     built: set[str | None] = set()
     for module in modules:
         if any(path.startswith(f"{module}/".lstrip("/")) for path in paths):

@@ -59,7 +59,7 @@ def _runs(
         lambda o: (canonical(o.key), None if o.f == "delete" else canonical(o.args[-1])),
     )
     polls = [o for o in recorded.operations if o.f in WATCHES and o.outcome is Outcome.OK]
-    deliveries = [each for poll in sorted(polls, key=invocation) for each in _events(poll)]
+    deliveries = [*_events(poll) for poll in sorted(polls, key=invocation)]
     of_key: dict[Hashable, list[_Delivery]] = {}
     for each in deliveries:
         of_key.setdefault((each.poll.process, each.key), []).append(each)
@@ -67,7 +67,7 @@ def _runs(
     def of(events: Sequence[_Delivery]) -> Iterator[tuple[list[Operation], Sequence[_Delivery]]]:
         for start in shuffled(range(len(events) - length + 1), recorded.rng):
             run = events[start : start + length]
-            yield [w for each in run for w in written.get((each.key, each.value), ())], run
+            yield [*written.get((each.key, each.value), ()) for each in run], run
 
     return round_robin(map(of, shuffled(list(of_key.values()), recorded.rng)))
 

@@ -78,7 +78,7 @@ class DeadNodes:
         if _is_fixed(expression):
             return self._named(expression)
         parts = expression.parts() if isinstance(expression, Expr) else ()
-        return [node for each in parts for node in self._nodes_read_by(each)]
+        return [*self._nodes_read_by(each) for each in parts]
 
     def _named(self, target: Any) -> list[ClusterNode]:
         """Return nothing for a target that depends on roles or on chance."""

@@ -48,7 +48,7 @@ def _names_with_values(client: Client, flow: Flow) -> set[str | None]:
 
 def _interpolated(things: Iterable[Any]) -> list[Expr]:
     parts = (part for thing in things for part in subexpressions(thing))
-    return [piece for part in parts if isinstance(part, Text) for piece in part.parts()]
+    return [*part.parts() for part in parts if isinstance(part, Text)]
 
 
 def _with_argument(value: Expr, arguments: dict[str, Any]) -> Expr | None:

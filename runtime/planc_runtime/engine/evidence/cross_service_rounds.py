@@ -63,7 +63,7 @@ class Rounds:
     async def _compare(self, pair: Pair) -> None:
         comparison = pair.comparison
         began, sides = await self.pace.read(self.reader, pair.first, pair.second)
-        if errors := [reason for side in sides for reason in errors_in(side)]:
+        if errors := [*errors_in(side) for side in sides]:
             self._failures += began >= self.since + self.within
             self._error = errors[0]
             comparison.failed(began, errors[0])

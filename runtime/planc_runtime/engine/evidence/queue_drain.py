@@ -81,7 +81,7 @@ class QueueDrain:
                     self.extender.recorder.doubt(Reason(kind=ResultKind.OVERLOAD, text=text))
                 return
             earlier_delay = delay
-            used = [node for _, e in incomplete for node in self.topology.nodes_of(e.cluster)]
+            used = [*self.topology.nodes_of(e.cluster) for _, e in incomplete]
             if dead := self.topology.all_dead(used):
                 remark = f"the wait for missing messages ended early, because {dead}"
                 self.extender.recorder.remark(remark)

@@ -162,7 +162,7 @@ class ReplicaReads:
 
     def _record_differences(self, reference: _Reads) -> None:
         history = self.reader.history
-        found = [read for node in self._answers for read in _differing(self._own(node), reference)]
+        found = [*_differing(self._own(node), reference) for node in self._answers]
         for read in sorted(found, key=lambda read: read.invoked):
             read.ended = -1
             history.end(history.begin(read))

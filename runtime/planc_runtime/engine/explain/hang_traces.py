@@ -38,7 +38,7 @@ async def describe_hangs(nodes: Sequence[ClusterNode], config: ScenarioConfig) -
     tree = SourceTree(config.root)
     # The end of one node may release the others, so all are asked at once.
     accounts = await asyncio.gather(*(_account(each, tree, config.folder) for each in nodes))
-    return [line for each in accounts for line in each]
+    return [*each for each in accounts]
 
 
 async def _account(node: ClusterNode, tree: SourceTree, folder: Path) -> list[str]:
@@ -59,7 +59,7 @@ async def _account(node: ClusterNode, tree: SourceTree, folder: Path) -> list[st
         write_atomically(folder / file, "\n".join(each.text for each in dumps))
     except (OSError, PlancError) as error:
         return [f"{missing}: {error}"]
-    lines = list(grouped_stack_traces([each for found in traces for each in found], tree))
+    lines = list(grouped_stack_traces([*found for found in traces], tree))
     if any(map(omits_virtual_threads, dumps)):
         lines.append(
             "the JVM leaves out its virtual threads; "

@@ -44,7 +44,7 @@ class Meetings:
 
     def remarks(self) -> Iterator[str]:
         """Yield the gaps that `route sticky` has left in a cluster of several nodes."""
-        loads = [load for block in self.phases.blocks for load in block.loads]
+        loads = [*block.loads for block in self.phases.blocks]
         spread = {load.name for load in loads if len(load.nodes) > 1}
         sticky = {w.name for w in self.phases.workloads if w.client.route == "sticky"} & spread
         contending = sorted({load.name for load in loads if load.contends} & sticky)

@@ -98,9 +98,7 @@ class _StrategyBuilder:
         key = (False, depth, repr(shapes))
         if key not in self._cache:
             variants = islice(self._variants(shapes), _MAX_VARIANTS)
-            near = st.one_of(
-                [each for variant in variants for each in self._almost_valid(variant, depth)]
-            )
+            near = st.one_of([*self._almost_valid(variant, depth) for variant in variants])
             # `one_of` cannot weight its alternatives, even if one is repeated.
             strategies = st.integers(0, 4).flatmap(lambda at: near if at else _ANYTHING)
             strategies = _ANYTHING if near.is_empty else strategies
@@ -185,7 +183,7 @@ class _StrategyBuilder:
 
     def _object(self, variant: Shapes, depth: int) -> Values:
         minimum, maximum = sizes(variant, "Properties")
-        needed = [name for names in keyword_values(variant, "required") for name in names]
+        needed = [*names for names in keyword_values(variant, "required")]
         names = needed if depth >= _REQUIRED_ONLY_DEPTH and not minimum else _names(variant)
         known = {name: self.like(_properties(variant, name), depth + 1) for name in names}
         required = {name: known.pop(name) for name in dict.fromkeys(needed)}
@@ -209,9 +207,7 @@ class _StrategyBuilder:
     def _additional_properties(self, variant: Shapes, depth: int) -> Values:
         """Return (name, value) pairs for properties that no schema lists."""
         rules = [{"type": "string"}, *keyword_values(variant, "propertyNames")]
-        patterns = [
-            each for table in keyword_values(variant, "patternProperties") for each in table
-        ]
+        patterns = [*table for table in keyword_values(variant, "patternProperties")]
         names = [self.like([*rules, {"pattern": each}], depth + 1) for each in patterns]
         if NOTHING not in keyword_values(variant, "additionalProperties"):
             names.append(self.like(rules, depth + 1))
@@ -315,7 +311,7 @@ def _names(variant: Shapes) -> list[str]:
 
 
 def _properties(variant: Shapes, name: str) -> list[Shape]:
-    return [inner for shape in variant for inner in of_property(shape, name)]
+    return [*of_property(shape, name) for shape in variant]
 
 
 def _items(variant: Shapes, position: int) -> list[Shape]:

@@ -265,7 +265,7 @@ class OverloadCheck:
 
     def _were_on_schedule(self, correction: OverloadCorrection) -> bool:
         """Return whether all loads sent every operation on time despite the overload."""
-        loads = [load for block in self._runs.blocks for load in block.loads]
+        loads = [*block.loads for block in self._runs.blocks]
         return (
             all(load.open_loop and not load.given_up and not load.shortfall for load in loads)
             and self.overloaded_share(None) <= OVERLOAD_SHARE
@@ -277,7 +277,7 @@ class OverloadCheck:
         share = self.overloaded_share(None)
         subject = self.record.all(HostDelays)[-1].subject
         message = f"{subject} was overloaded for {share:.0%} of that time"
-        loads = [load for block in self._runs.blocks for load in block.loads]
+        loads = [*block.loads for block in self._runs.blocks]
         return "; ".join(
             (message, *(f"{each.name} {rate}" for each in loads if (rate := each.shortfall)))
         )

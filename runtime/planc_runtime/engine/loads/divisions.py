@@ -90,7 +90,7 @@ class DivisionWatcher:
         divided: list[str] = []
         if self._current is not None:
             audible = (each for each in self._current.sides if not each.is_silent)
-            divided = [node for side in audible for node in self._chosen(side.nodes)]
+            divided = [*self._chosen(side.nodes) for side in audible]
         if returning or tuple(divided) != self.assignments.latest.divided:
             self.assignments.publish(Assignment(tuple(divided), tuple(returning)))
 

@@ -143,10 +143,9 @@ class SubscriptionRunner:
     async def subscribed(self, workloads: Sequence[Workload]) -> AsyncIterator[None]:
         """Keep the subscribers of some workloads connected, and then wait for their messages."""
         members = [
-            member
+            *self._members(workload, group, position)
             for workload in workloads
             for position, group in enumerate(workload.subscribers, 1)
-            for member in self._members(workload, group, position)
         ]
         if not members:
             yield

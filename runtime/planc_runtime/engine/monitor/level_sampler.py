@@ -120,7 +120,7 @@ def _nodes_in(value: Any, scope: Scope) -> list[ClusterNode]:
     with contextlib.suppress(Missing):
         if isinstance(found := value.value(scope), NodeSet):
             return [each for each in found if isinstance(each, ClusterNode)]
-    return [node for part in value.parts() for node in _nodes_in(part, scope)]
+    return [*_nodes_in(part, scope) for part in value.parts()]
 
 
 def _selectors(value: Any, scope: Scope) -> tuple[str, ...]:

@@ -173,7 +173,7 @@ class UnexpectedExits:
 
     def check_child_crashes(self) -> None:
         """Check the nodes that may have exited because they lost a child."""
-        hit = [node for e in self._faults.all if e.kind == "crash_child" for node in e.nodes]
+        hit = [*e.nodes for e in self._faults.all if e.kind == "crash_child"]
         for node in hit:
             if isinstance(node, ClusterNode):
                 self.check(node)

@@ -61,7 +61,7 @@ class Topology:
             self.key_suffix = f"-{os.urandom(4).hex()}"
 
     def nodes(self) -> Sequence[ClusterNode]:
-        return [node for nodes in self.clusters.values() for node in nodes]
+        return [*nodes for nodes in self.clusters.values()]
 
     def nodes_of(self, cluster: str) -> Sequence[ClusterNode]:
         return self.clusters.get(cluster, ())

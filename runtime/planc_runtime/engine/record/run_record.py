@@ -116,7 +116,7 @@ class RunRecord:
 
     @property
     def loads(self) -> list[LoadFacts]:
-        return [load for block in self.blocks for load in block.loads]
+        return [*block.loads for block in self.blocks]
 
     @property
     def clusters(self) -> dict[str, set[str]]:

@@ -93,7 +93,7 @@ class LastingErrors:
                 seen = (messages.errors_after(each, healed) for each in suspects[ending])
                 self.recorder.remark(*next(filter(None, seen), []))
             return
-        everyone = [each for ending in endings for each in suspects[ending]]
+        everyone = [*suspects[ending] for ending in endings]
         self.recorder.notes.awaited |= {each.workload.name for each in everyone if each.ends_badly}
         schedule, since = self.probes.retries.default, self._awaited_since(everyone, began)
         outages = await self.probes.outages(

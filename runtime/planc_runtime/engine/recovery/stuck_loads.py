@@ -28,7 +28,7 @@ class StuckLoads:
     async def check(self, workloads: Sequence[Workload]) -> None:
         """Judge the workloads that no fault has reached."""
         recorder, probes = self.errors.recorder, self.errors.probes
-        suspects = [each for workload in workloads for each in self._suspects(workload)]
+        suspects = [*self._suspects(workload) for workload in workloads]
         if not NOT_STUCK.applies(Has.STRESS.given(recorder.summary.run is Run.STRESS)):
             for each in suspects:
                 subject = messages.subject_of(each.workload.on.name, [each.operation])

@@ -159,7 +159,7 @@ class LoadEnding:
             for name, requests in self.by_operation.items()
             if not may_block(self.workload.client, name)
         ]
-        self._baseline = [each for part in parts if Answer.SERVED in part for each in part]
+        self._baseline = [*part for part in parts if Answer.SERVED in part]
 
     def operations(self) -> Iterator[Suspect]:
         """Yield the requests of each operation, reads first."""

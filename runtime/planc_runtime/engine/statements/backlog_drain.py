@@ -59,7 +59,7 @@ class BacklogDrain:
             unanswered = any(o.reply_class in OUT_OF_TIME for o in probes)
             if not unanswered and any(o.served for o in probes):
                 return ""
-            used = [node for each in workloads for node in self.topology.nodes_of(each.on.name)]
+            used = [*self.topology.nodes_of(each.on.name) for each in workloads]
             if dead := self.topology.all_dead(used):
                 return f"the service cannot recover from the previous trial, because {dead}"
             await asyncio.sleep(_PAUSE)

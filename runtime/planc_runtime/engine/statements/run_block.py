@@ -278,7 +278,7 @@ class BlockRunner:
             w: await self.workload_values.values_for(w, seconds, rate, place)
             for place, w in enumerate(workloads)
         }
-        await self.upgrades.prepare([each for _, actions in block.planned for each in actions])
+        await self.upgrades.prepare([*actions for _, actions in block.planned])
         first_operation = len(self.oplog.history)
         monitors = [self.conditions.monitor(*each) for each in block.conditions]
         for monitor in monitors:

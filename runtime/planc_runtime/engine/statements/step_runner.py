@@ -489,9 +489,8 @@ class StepRunner:
         if self._phases.since == -math.inf or is_invariant(expectation):
             return False
         calls = [
-            operation
+            *each.history.operations[earlier.get(name, 0) :]
             for name, each in self._oplog.call_histories.items()
-            for operation in each.history.operations[earlier.get(name, 0) :]
         ]
         return not compares_data(expectation, calls)
 

@@ -211,7 +211,7 @@ class ScenarioOutcome:
                 since=since,
                 healed=self._settled_at,
                 any_line=got_errors and bool(self.faults.all),
-                accepted=self.oplog.server_errors.accepted([x for e in failed for x in e.examples]),
+                accepted=self.oplog.server_errors.accepted([*e.examples for e in failed]),
                 unaccepted=self.oplog.server_errors.unaccepted,
                 period=period,
             )
@@ -355,7 +355,7 @@ class ScenarioOutcome:
             )
             for entry in self.recorder.pending.omitted()
         ]
-        loads = [load for block in self.phases.blocks for load in block.loads]
+        loads = [*block.loads for block in self.phases.blocks]
         description.workloads = [_workload(load) for load in loads]
         description.nodes = [
             NodeSummary(

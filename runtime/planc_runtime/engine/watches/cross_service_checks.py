@@ -430,7 +430,7 @@ class CrossServiceChecks:
             ids_in(joined_rows([{"": each}])[""], wanted.id, are_records=are_records)
             for each in values
         )
-        return [each for ids in found if not isinstance(ids, Unreadable) for each in ids]
+        return [*ids for ids in found if not isinstance(ids, Unreadable)]
 
     def _note_effects(
         self,

@@ -61,7 +61,7 @@ class FieldEvidence:
         writes = {key: values for key, values in arguments.items() if not only_reads(*key)}
         declared = [client.operations[name] for client, name in writes]
         texts = _literals([(each.parameters, each.action) for each in declared])
-        words = [word for text in texts for word in re.findall(r"\w+", text)]
+        words = [*re.findall(r"\w+", text) for text in texts]
         return set(map(_plain, (*words, *_literals(list(writes.values()))))) if writes else None
 
     @cached_property

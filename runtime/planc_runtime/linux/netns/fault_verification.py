@@ -67,9 +67,7 @@ async def _verify_refusals(network: LinkControl, pairs: Pairs) -> Evidence:
     before = counts(network, "refuse")
     testable = [pair for pair in pairs if network.rules.of(pair) == LinkRule(refuse=True)]
     probed_pairs = sample(testable)
-    attempts = [
-        attempt for pair in probed_pairs for attempt in _connection_attempts(network, *pair)
-    ]
+    attempts = [*_connection_attempts(network, *pair) for pair in probed_pairs]
     try:
         missing = await _until_counted(network, "refuse", before, probed_pairs, network.protocols)
     finally:

@@ -74,7 +74,7 @@ class ReplyCutter:
             start = held[0].sequence
             ends = (max(0, each.offset_from(start) + each.size) for each in held if each.size)
             reply.end = start + cut_position(ends, self._random)
-            frames += [frame for each in held for frame in reply.passing(each)]
+            frames += [*reply.passing(each) for each in held]
         return frames
 
     def finish(self) -> None:

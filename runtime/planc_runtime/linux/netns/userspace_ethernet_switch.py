@@ -116,7 +116,7 @@ class Switch:
     def _cut(self, route: Route, frames: list[bytes], now: float) -> None:
         """Pass frames through the cutters of a route, and add those that they release."""
         for cutter in route.cutters.values():
-            frames = [each for frame in frames for each in cutter.carry(frame, now)]
+            frames = [*cutter.carry(frame, now) for frame in frames]
             frames += cutter.release(now)
         if route.impaired:
             for frame in frames:
@@ -133,7 +133,7 @@ class Switch:
         carry, links = Link.probe if is_probe else Link.carry, route.links_for(frame)
         departures: Departures = carry(route.link, frame, now)
         for link in links[1:]:
-            departures = [each for due, copy in departures for each in carry(link, copy, due)]
+            departures = [*carry(link, copy, due) for due, copy in departures]
         for due, copy in departures:
             if due <= now:
                 self._send(route, copy)

@@ -92,7 +92,7 @@ class CpuWaitMeter:
             children.setdefault(parent, []).append(pid)
         self._parents = parents
         generation = [str(pid) for pid in ancestors]
-        while generation := [child for pid in generation for child in children.pop(pid, ())]:
+        while generation := [*children.pop(pid, ()) for pid in generation]:
             yield from generation
 
     def _names(self, path: str) -> list[str]:

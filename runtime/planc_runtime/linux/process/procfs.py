@@ -41,7 +41,7 @@ def descendants(root: int) -> list[Process]:
     found: list[Process] = []
     generation = [root]
     while generation:
-        next_generation = [child for parent in generation for child in children.get(parent, ())]
+        next_generation = [*children.get(parent, ()) for parent in generation]
         found += [process for process in next_generation if process.state not in GONE]
         generation = [process.pid for process in next_generation]
     return found

@@ -93,7 +93,7 @@ class ProxyServer:
         for (source, target, _), listener in self._listeners.items():
             if (source, target) in pairs:
                 listener.accept()
-        relays = [relay for a, b in pairs for relay in self._relays.get((a, b), set()).copy()]
+        relays = [*self._relays.get((a, b), set()).copy() for a, b in pairs]
         return sum(relay.reset_ends() for relay in relays)
 
     def _do_counts(self) -> list[tuple[int, int, dict[str, int]]]:

@@ -75,11 +75,7 @@ class Caller:
                 return self._vectors(arguments[1], arguments[2])
             case "recvmsg" | "sendmsg":
                 # The iovec array of a msghdr has the same layout as an iovec.
-                return [
-                    each
-                    for at in self._vectors(arguments[1] + 16, 1)
-                    for each in self._vectors(*at)
-                ]
+                return [*self._vectors(*at) for at in self._vectors(arguments[1] + 16, 1)]
         return []
 
     def _vectors(self, address: int, count: int) -> list[tuple[int, int]]:

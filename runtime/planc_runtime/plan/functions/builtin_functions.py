@@ -408,7 +408,7 @@ def _captures(value: Any, pattern: str) -> list[str]:
     compiled = python_pattern(pattern)
     items = value if isinstance(value, list | tuple) else (value,)
     texts = (as_text(each) for each in items if each is not None)
-    return [found for text in texts for found in compiled.captures(text)]
+    return [*compiled.captures(text) for text in texts]
 
 
 def items_with(items: Any, text: Any) -> Expr:

@@ -99,7 +99,7 @@ def _is_foreign(control: Element) -> bool:
 
 
 def _checked(page: Document) -> list[Element]:
-    listed = [option for each in controls(page, "select") for option in selected_options(each)]
+    listed = [*selected_options(each) for each in controls(page, "select")]
     loose = [each for each in controls(page, "option[selected]") if _select_of(each) is None]
     return [*checked_boxes(page), *listed, *loose]
 

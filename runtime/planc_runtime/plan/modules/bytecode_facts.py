@@ -166,7 +166,7 @@ def _workloads(terms: Sequence[Term]) -> list[Workload]:
     runs = [each.parts[1:] for each in terms if _callee(each) == ".run"]
     # A variable may hold any workload that the body mentions.
     is_direct = all(each and isinstance(each[0].value, Workload) for each in runs)
-    candidates = [part for each in runs for part in each] if is_direct else terms
+    candidates = [*each for each in runs] if is_direct else terms
     return [each.value for each in candidates if isinstance(each.value, Workload)]
 
 

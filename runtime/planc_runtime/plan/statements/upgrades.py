@@ -95,6 +95,6 @@ def upgrades_in(actions: Sequence[Action]) -> Iterator[Upgrade]:
             case When():
                 yield from upgrades_in((*action.then, *action.otherwise))
             case Pick():
-                yield from upgrades_in([a for each in action.choices for a in each.actions])
+                yield from upgrades_in([*each.actions for each in action.choices])
             case _:
                 yield from upgrades_in(getattr(action, "actions", ()))

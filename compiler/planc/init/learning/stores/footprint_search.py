@@ -266,7 +266,7 @@ class FootprintSearch:
             rows = self._rows(start, snapshot, numbers)
             if len(start.links) == MAX_HOPS or (start.anchor.is_part and len(rows[0]) > 1):
                 continue
-            origins = [] if _is_shared(rows) else [row for each in rows for row in each]
+            origins = [] if _is_shared(rows) else [*each for each in rows]
             links = map(snapshot.links_of, origins)
             for link in dict.fromkeys(each for some in links for each in some):
                 selection = replace(start, links=(*start.links, link))

@@ -53,10 +53,9 @@ class MongodbStore(CatalogStore):
         with closing(connect(server.address, server.port, logins, name)) as connection:
             for table in tables:
                 self._expiry_fields[table.name] = [
-                    field
+                    *index["key"]
                     for index in connection[name][table.name].list_indexes()
                     if "expireAfterSeconds" in index
-                    for field in index["key"]
                 ]
         return {table: Table(self.serial, "", table.name, key=table.key) for table in tables}
 

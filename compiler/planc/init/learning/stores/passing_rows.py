@@ -105,7 +105,7 @@ def loose_copies(
         if table != record.table
         and table.store == record.table.store
         and texts[table] & texts[record.table]
-        and texts[table] <= {text for each in texts if each != table for text in texts[each]}
+        and texts[table] <= {*texts[each] for each in texts if each != table}
         and not any(each.target in rows for each in snapshot.links_of(row))
     ]
     return dict.fromkeys(copies, Doubt.FEED) if len(copies) > 1 else {}
@@ -151,7 +151,7 @@ def _derivation(anchor: Anchor, original: Anchor, snapshot: Snapshot, number: in
 
 def _is_record(anchor: Anchor, records: Sequence[Anchor], snapshot: Snapshot, number: int) -> bool:
     """Return whether a row has a text that no other record has, or those records belong to it."""
-    links = [link for row in anchor.rows(snapshot, number) for link in snapshot.links_of(row)]
+    links = [*snapshot.links_of(row) for row in anchor.rows(snapshot, number)]
     children = {each.target for each in links if not each.is_to_parent}
     texts = [
         text_of(cell)

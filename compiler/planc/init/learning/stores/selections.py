@@ -102,5 +102,5 @@ class Selection:
     def rows(self, snapshot: Snapshot, number: int) -> list[Row]:
         found = self.anchor.rows(snapshot, number)
         for link in self.links:
-            found = [each for row in found for each in snapshot.follow(link, row)]
+            found = [*snapshot.follow(link, row) for row in found]
         return [each for each in found if self.condition is None or self.condition.holds(each)]

@@ -148,7 +148,7 @@ class Snapshot:
         )
 
     def _neighbours(self, rows: Iterable[Row]) -> set[Row]:
-        return {e for row in rows for link in self.links_of(row) for e in self.follow(link, row)}
+        return {*self.follow(link, row) for row in rows for link in self.links_of(row)}
 
 
 def _join_key(row: Row, places: Iterable[Place]) -> tuple[str, ...] | None:

@@ -68,7 +68,7 @@ class PlanUpdate:
         if lacking and not old.checks_no_write:
             raise NotMerged(f"the plan of the recording lacks {', '.join(lacking)}")
         edited = (line for line in old.items() if line.author is Author.USER or line.mark)
-        names = {name for line in edited for name in line.names}
+        names = {*line.names for line in edited}
         for write, successor in successors.items():
             if write != successor and write.name in names:
                 raise NotMerged(f"your edits use {write}, which the recording calls {successor}")
@@ -105,7 +105,7 @@ class PlanUpdate:
 
     def _keep_needed(self) -> set[str]:
         """Keep the declarations that the user's lines need. Return the names in these lines."""
-        gone = {line for item in self.removed for line in item.walk()}
+        gone = {*item.walk() for item in self.removed}
         gone |= {own for own in self._pairs.values() if self._follows(own)}
         kept = [line for line in self._old.items() if line not in gone]
         for line in kept:
@@ -113,7 +113,7 @@ class PlanUpdate:
                 if isinstance(item.node, _DECLARATIONS):
                     self.removed.remove(item)
                     kept += item.walk()
-        return {name for line in kept for name in line.names}
+        return {*line.names for line in kept}
 
     def _follows(self, own: Item) -> bool:
         """Return whether a line takes its names from its counterpart."""

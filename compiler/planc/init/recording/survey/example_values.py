@@ -166,7 +166,7 @@ class _Generator:
         for part in parts:
             for name in child(part, "properties").schema:
                 properties.setdefault(name, []).append(child(part, "properties", name))
-        required = [name for part in parts for name in _as_list(part.schema.get("required"))]
+        required = [*_as_list(part.schema.get("required")) for part in parts]
         # A server is unlikely to do anything with an empty body.
         wanted = max(merged.get("minProperties", 0), 0 if required or depth else len(properties))
         found: dict[str, Any] = {}
@@ -183,7 +183,7 @@ class _Generator:
     def _arrays(
         self, parts: Sequence[Target], merged: Mapping[str, Any], depth: int
     ) -> Iterator[list[Any]]:
-        prefix = [each for part in parts for each in _children(part, "prefixItems")]
+        prefix = [*_children(part, "prefixItems") for part in parts]
         items = [child(part, "items") for part in parts]
         size = max(merged.get("minItems", 0), len(prefix), 1)
         found: list[Any] = []

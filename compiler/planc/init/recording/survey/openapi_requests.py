@@ -244,7 +244,7 @@ def _pairs(name: str, value: Any, parameter: Mapping[str, Any]) -> Iterator[tupl
 
 def _joined(value: Any, separator: str = ",") -> str:
     if isinstance(value, dict):
-        value = [each for pair in value.items() for each in pair]
+        value = [*pair for pair in value.items()]
     return separator.join(map(_scalar, value)) if isinstance(value, list) else _scalar(value)
 
 

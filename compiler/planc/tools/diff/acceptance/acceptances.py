@@ -55,7 +55,7 @@ def _names(change: Change) -> Iterator[str]:
 
 def _acceptances(snapshot: Snapshot) -> Iterator[m.Suppression]:
     """Yield one acceptance for each digest in the plans and in planc.yaml."""
-    lines = [each for allows in snapshot.libraries.values() for each in allows]
+    lines = [*allows for allows in snapshot.libraries.values()]
     for plan in snapshot.plans.values():
         lines += [*plan.allows, *(e for scenario in plan.scenarios for e in scenario.allows)]
     settings = snapshot.settings

@@ -84,7 +84,7 @@ def mentioned_files(tree: Tree, mentions: Mentions, bases: Sequence[str]) -> set
         pattern = f"*{text}" if EXTENSION.fullmatch(text) else text.removeprefix("*/")
         if "*" in pattern and " " not in pattern and EXTENSION.search(pattern):
             pattern = f"**/{pattern}" if mentions.searches_deeply else pattern
-            inside = [path for each in folders for path in matching(tree, each, pattern)]
+            inside = [*matching(tree, each, pattern) for each in folders]
             nearest = (matching(tree, each, pattern) for each in bases)
             found.update(inside or next(filter(None, nearest), ()))
     for folder in folders:

@@ -22,7 +22,7 @@ def plugins_of(modules: Modules, paths: Iterable[str], names: Iterable[str]) -> 
         return modules.find(Import(0, tuple(name.split("."))), importer, ("",))[0][-1:]
 
     found = [modules.at(path) for path in paths if path in modules.tree.paths]
-    found += [module for name in names for module in named(name, "")]
+    found += [*named(name, "") for name in names]
     for module in found:
         for statement in _statements(module, "pytest_plugins"):
             listed = (e for name in _strings(statement) for e in named(name, module.path))

@@ -51,7 +51,7 @@ def summary_of(module: Module, statement: ast.stmt, *, reads_output: bool) -> Su
     return Summary(
         digest(form),
         [*builder.uses, *filter(None, map(_imported_by_call, nodes))],
-        [name for node in nodes for name in imports_of(node)],
+        [*imports_of(node) for node in nodes],
         [each.arg for each in nodes if isinstance(each, ast.arg)],
         {each.arg for each in nodes if isinstance(each, ast.keyword)},
         set(filter(None, map(_patched_name, nodes))),
@@ -126,7 +126,7 @@ class _FormBuilder:
         bound: list[tuple[str, Import | None]] = [(each.arg, None) for each in parameters]
         if isinstance(node, Function):
             declared = (e for e in ast.walk(node) if isinstance(e, ast.Global | ast.Nonlocal))
-            shared = {name for each in declared for name in each.names}
+            shared = {*each.names for each in declared}
             bound += [each for each in bound_names(node.body) if each[0] not in shared]
             outside += [node.decorator_list, local.get(node.name)]
             if self._module.is_registered(node):

@@ -132,7 +132,7 @@ class Slice:
     def _whole(self, module: Module) -> Form:
         if module not in self._wholes:
             self._wholes.append(module)
-            names = {name for each in self.sources(module) for name in each.bindings}
+            names = {*each.bindings for each in self.sources(module)}
             for name in sorted(names - {"*"}):
                 self.add_global(module, name)
         return "module", self._wholes.index(module)
@@ -172,11 +172,11 @@ class Slice:
 
     def _named_parameters(self) -> Form:
         """Return the parameters whose names matter, because some call has such a keyword."""
-        keywords = {word for each in self._summaries for word in each.keywords}
+        keywords = {*each.keywords for each in self._summaries}
         names = (name for each in self._summaries for name in each.parameters)
         return [name if name in keywords or None in keywords else "" for name in names]
 
     def _patched_constants(self) -> Form:
         """Return the constants whose names matter, because some statement may assign them."""
-        patched = {name for each in self._summaries for name in each.patched}
+        patched = {*each.patched for each in self._summaries}
         return [name if name in patched else "" for name in self._literals]

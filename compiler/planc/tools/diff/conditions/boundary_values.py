@@ -81,7 +81,7 @@ def items(form: Form) -> tuple[Form, ...]:
 
 def boundary_values(form: Form, seen: Comparands) -> list[Any]:
     """Return the values of a subject on which conditions may disagree."""
-    constants = [end for each in seen.constants for end in _bounds(each)]
+    constants = [*_bounds(each) for each in seen.constants]
     numbers = {each for each in constants if is_number(each)}
     found: list[Any] = list(_numeric_boundaries(numbers, *_range(form))) if numbers else []
     others = [each for each in constants if not is_number(each)]

@@ -49,7 +49,7 @@ def examples(patterns: Iterable[str], words: Iterable[str] = ()) -> list[str]:
     first = list(dict.fromkeys(each[0] for each in found if each))
     mixed = ["".join(first), *("".join(first[:i] + first[i + 1 :]) for i in range(len(first)))]
     mixed += [one + other for one, other in permutations(first[:_MAX_CONCATENATED], 2)]
-    bases = [text for each in found for text in each[:8]]
+    bases = [*each[:8] for each in found]
     variations = [f(each) for each in bases for f in _VARIATIONS]
     texts = [*(text for each in found for text in each), *mixed, *variations, *_PLAIN]
     whole = {each[0] for each in found if each}
@@ -101,7 +101,7 @@ def _options(op: Any, argument: Any) -> list[str]:
         case "IN":
             return list(_members(argument))
         case "BRANCH":
-            return [text for each in argument[1] for text in _sequence(each)]
+            return [*_sequence(each) for each in argument[1]]
         case "SUBPATTERN":
             return _sequence(argument[-1])
         case "ATOMIC_GROUP":
@@ -123,7 +123,7 @@ def _members(argument: Sequence[Any]) -> Iterator[str]:
     """Yield members of a character class: the bounds of its ranges, or some non-members if it is
     negated.
     """
-    named = [text for op, value in argument for text in _class_members(str(op), value)]
+    named = [*_class_members(str(op), value) for op, value in argument]
     if argument and str(argument[0][0]) == "NEGATE":
         yield from [each for each in (_ANY, "a", "0", " ", "Z") if each not in named] or [""]
         return

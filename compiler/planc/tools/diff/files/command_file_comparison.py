@@ -61,7 +61,7 @@ class _Use:
 def has_changed_files(sides: _Sides, text: str, folder: str) -> bool:
     """Return whether any file differs that the text of a whole plan may name."""
     strings = "\n".join(_STRINGS.findall(text))
-    paths = {path for side in sides for path in side.of(strings, folder)}
+    paths = {*side.of(strings, folder) for side in sides}
     return any(_edit(sides, path) for path in paths)
 
 
@@ -86,7 +86,7 @@ def compare_command_files(
             groups.setdefault((id(uses[path].owner), uses[path].reason), []).append(path)
     for paths in groups.values():
         owner, reason = uses[paths[0]].owner, uses[paths[0]].reason
-        reaches = {each for path in paths for each in uses[path].reaches}
+        reaches = {*uses[path].reaches for path in paths}
         name = f"`{owner.name}`" if isinstance(owner, m.Declaration) else "a scenario"
         edits = [f"{path} {_edit(sides, path)}" for path in paths]
         yield Change(

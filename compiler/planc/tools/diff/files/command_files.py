@@ -127,7 +127,7 @@ class CommandFiles:
             if "*" in word:
                 found.update(self._matching(word, bases))
             elif self._may_name(word):
-                exact = [path for base in bases for path in self._at(joined(base, word))]
+                exact = [*self._at(joined(base, word)) for base in bases]
                 found.update(exact or self._loosely(word, bases))
         return found
 
@@ -159,7 +159,7 @@ class CommandFiles:
             yield from self._sources_of_plans.get(posixpath.basename(tail), ())
 
     def _module(self, name: str, folders: Iterable[str]) -> list[str]:
-        found = ([e for path in paths_of(name, each) for e in self._at(path)] for each in folders)
+        found = ([*self._at(path) for path in paths_of(name, each)] for each in folders)
         return next(filter(None, found), [])
 
     def _matching(self, word: str, bases: Sequence[str]) -> Iterator[str]:
@@ -183,7 +183,7 @@ class CommandFiles:
     @cached_property
     def _names(self) -> set[str]:
         """The names of all files and folders, with and without their extensions."""
-        parts = {part for path in (*self.tree.paths, *self.tree.links) for part in path.split("/")}
+        parts = {*path.split("/") for path in (*self.tree.paths, *self.tree.links)}
         return (parts | {posixpath.splitext(each)[0] for each in parts}) - {""}
 
     @cached_property

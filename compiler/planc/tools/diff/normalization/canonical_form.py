@@ -201,7 +201,7 @@ class Canonicalizer:
         if op in _MIRRORED:
             op, operands = _MIRRORED[op], operands[::-1]
         if op in ("and", "or"):
-            operands = [inner for each in operands for inner in flat(op, each)]
+            operands = [*flat(op, each) for each in operands]
         if op == "in" and isinstance(part.operands[1], m.ListOf):
             operands[1] = _unordered_items(operands[1])
         return (op, *(ordered(tuple(operands)) if op in SYMMETRIC else operands))

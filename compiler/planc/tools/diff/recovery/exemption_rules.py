@@ -46,7 +46,7 @@ class TracedTest:
 
     @cached_property
     def workloads(self) -> list[m.Workload | m.Suite]:
-        return [each for load in self.trace.loads for each in load.workloads]
+        return [*load.workloads for load in self.trace.loads]
 
     @cached_property
     def checked(self) -> set[Checked]:

@@ -100,7 +100,7 @@ class FormValues:
     # --- nodes ---
 
     def targets(self, fault: m.FaultInjection) -> list[Form]:
-        return [each for end in ends(fault) for each in self.split(self.form(end))]
+        return [*self.split(self.form(end)) for end in ends(fault)]
 
     def target_count(self, fault: m.FaultInjection) -> int:
         return len(self.targets(fault))

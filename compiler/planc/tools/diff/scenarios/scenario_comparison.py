@@ -148,7 +148,7 @@ def text_of_seed(seed: int | None) -> str:
 
 def compare_backends(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     """Compare the backends on which a scenario runs. A reworded reason is neutral."""
-    named = {name for each in (old, new) for name in named_backends(each)}
+    named = {*named_backends(each) for each in (old, new)}
     before, after = (runs_on(each, {*BACKENDS, *named}) for each in (old, new))
     if before - after and after - before:
         # Another backend does not make up for a skip, because CI may use only the lost one.

@@ -119,7 +119,7 @@ class Network:
             link.add(rule, ports)
         if ports is not None:
             self._assign_lanes()
-        parts = [part for link in links for part in link.parts(ports)]
+        parts = [*link.parts(ports) for link in links]
         if rule.cut:
             self._withdraw(set(map(id, parts)))
         if rule.cut and ports is None:
@@ -131,7 +131,7 @@ class Network:
 
     def _assign_lanes(self) -> None:
         """Move the open connections to the lanes of their ports."""
-        parts = [part for link in self._links.values() for part in link.parts()]
+        parts = [*link.parts() for link in self._links.values()]
         known = [*self.connections(parts), *(each for part in parts for each in part.stalled)]
         for end in dict.fromkeys(each for one in known for each in (one, one.peer)):
             old, (local, remote) = end.link, end.port_numbers
@@ -181,7 +181,5 @@ class Network:
     def connections(self, links: Iterable[Link]) -> list[StreamTransport]:
         """Return the open connections that send over these links."""
         link_ids = set(map(id, links))
-        resources: list[Any] = [
-            resource for process in self.loop.processes for resource in process.resources
-        ]
+        resources: list[Any] = [*process.resources for process in self.loop.processes]
         return [each for each in resources if id(getattr(each, "link", None)) in link_ids]

@@ -49,7 +49,7 @@ def check_unique_values(
                 *_with_witnesses(call, readers, effective),
             ]
             return _duplicate_cas(key, call.args[0], writers, shown)
-    seen = [call for group in readers.values() for call in group]
+    seen = [*group for group in readers.values()]
     violation = find_unwritten_value(key, [*seen, *effective], effective)
     if violation is not None:
         return replace(violation, calls=_with_witnesses(violation.calls[0], readers, effective))
@@ -208,9 +208,7 @@ def _cas_cycle(
             break
         block.links.append(following)
     block.misplaced = (block.links[-1], block.links[0])
-    block.links += [
-        read for link in block.links for read in readers.get(written_value(link), ())[:1]
-    ]
+    block.links += [*readers.get(written_value(link), ())[:1] for link in block.links]
     return block
 
 

@@ -53,7 +53,7 @@ def sources(program: Name, tree: SourceTree, mentions: Mentions) -> Iterator[Nam
     for each in units:
         if each.stem == program.name or mentions(f"\0{each.name}\0"):
             named.setdefault(each.name, []).append(each)
-    found = [e for namesakes in named.values() for e in _likeliest(namesakes, tree, mentions)]
+    found = [*_likeliest(namesakes, tree, mentions) for namesakes in named.values()]
     is_stripped = not mentions("\0.symtab\0")
     if is_stripped:
         for recipe in (*tree.named("Makefile"), *tree.named("CMakeLists.txt")):
