@@ -232,7 +232,7 @@ def test_frequent_signals_fail_no_rename():
 
 
 def test_a_failure_that_no_interruption_explains_does_not_become_a_pass():
-    """The probe fails only while its calls are intercepted, as a rare bug might by chance."""
+    """The probe fails only while its calls are intercepted, as a rare bug might at random."""
     status = Path("/proc/self/status").read_text().splitlines()
     (filters,) = (each for each in status if each.startswith("Seccomp_filters"))
     body = f"""
