@@ -30,7 +30,7 @@ class BlindPass:
     execution: Execution
     circumstance: str
     obstacle: str = ""
-    """What has failed the execution instead of the cluster, so that it proves nothing."""
+    """What has failed the execution instead of the cluster, which makes it inconclusive."""
 
 
 @dataclass(slots=True)
