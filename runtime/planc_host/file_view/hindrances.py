@@ -3,7 +3,10 @@
 A simulation has a process of its own, so the list begins and ends with one run.
 """
 
+import json
 from enum import IntEnum
+
+from planc_host.system_calls.paths import text_or_empty
 
 
 class Interruption(IntEnum):
@@ -18,8 +21,7 @@ class Interruption(IntEnum):
 _MOST = 3
 """One decides the verdict, and a load would add another with each request."""
 _met: dict[str, None] = {}
-BY_ERROR: dict[int, str] = {}
-"""The clause for each error with which the kernel hinders this process, and tells nobody else."""
+_files: list[str] = []
 
 
 def note(clause: str) -> None:
@@ -27,7 +29,20 @@ def note(clause: str) -> None:
         _met[clause] = None
 
 
+def include(file: str) -> None:
+    """Count the clauses that another process appends to a file."""
+    _files.append(file)
+
+
+def append_to(file: str, clause: str) -> None:
+    with open(file, "a", encoding="utf-8") as lines:
+        print(json.dumps(clause), file=lines)
+
+
 def noted() -> list[str]:
+    for file in _files:
+        for line in text_or_empty(file).splitlines():
+            note(json.loads(line))
     return list(_met)
 
 

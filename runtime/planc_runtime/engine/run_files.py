@@ -15,6 +15,7 @@ from planc_runtime.engine.scenario_folder import (
 )
 from planc_runtime.engine.secret_masking import mask_run
 from planc_runtime.engine.summary.finished_run import FinishedRun
+from planc_runtime.engine.summary.storage_remarks import note_left_out
 from planc_runtime.engine.work_folder import WorkFolder
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 lazy from planc_runtime.engine.coverage_measurement import CoverageMeasurement
@@ -32,8 +33,8 @@ def write_run(
         # What the nodes have left is no result, and must not keep one from being stored.
         if crowds_out_results(folder):
             remove_data(folder)
-            summary.remarks.append(left_out_remark(DATA))
-        summary.remarks += remove_deep_folders(folder)
+            note_left_out(summary, [left_out_remark(DATA)])
+        note_left_out(summary, remove_deep_folders(folder))
         summary.write(folder)
         if not (options.verdict_only and summary.verdict is ScenarioVerdict.PASSED):
             write_record(notes.run_results.record, folder)

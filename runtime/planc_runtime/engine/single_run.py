@@ -18,7 +18,8 @@ from planc_host.system_calls.resources import allow_many_descriptors
 from planc_runtime.backend_support.tenancy import Tenancy
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
-from planc_runtime.engine.isolation.isolated_run import NotIsolated, run_isolated
+from planc_runtime.engine.isolation.early_ends import BeginAgain, NotIsolated
+from planc_runtime.engine.isolation.isolated_run import run_isolated
 from planc_runtime.engine.loads.broken_loads import refuse_broken_load, remember_broken_load
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.run_files import write_run
@@ -40,6 +41,7 @@ from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.stopwatch import Stopwatch
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.initial_summary import write_masked
+from planc_runtime.engine.summary.storage_remarks import note_left_out
 from planc_runtime.engine.wiring import assemble
 from planc_runtime.engine.work_folder import WorkFolder, work_folder
 from planc_runtime.errors import BackendMissing, CannotRun, NotInstalled, NotSupported
@@ -103,7 +105,7 @@ def _run_in(
         config.builds.release()
         # A run that could not write and mask its files leaves them in the private folder.
         remarks = work.publish() if work.is_ready else []
-    run.summary.remarks += remarks
+    note_left_out(run.summary, remarks)
     if not is_stop_held():
         remember_broken_load(config, parameters, run.summary, run.notes)
         remember_openings(config, parameters, run.summary, run.notes)
@@ -135,15 +137,20 @@ class _Run:
             return self._conclude(error)
         if not traits_of(self._config.options.backend).simulated:
             return self._execute(backend, self._config, settings)
-        try:
-            return run_isolated(
-                partial(self._execute_in_fork, backend), self._config, settings, backend
-            )
-        except NotIsolated as error:
-            # Its files may be half written, and may have tokens that only its history reveals.
-            self._work.clear()
-            copy_plan(self._config.declaration.plan, self._work.path)
-            return self._conclude(error)
+        execute = partial(self._execute_in_fork, backend)
+        while True:
+            try:
+                return run_isolated(execute, self._config, settings, backend)
+            except BeginAgain:
+                self._forget_files()
+            except NotIsolated as error:
+                self._forget_files()
+                return self._conclude(error)
+
+    def _forget_files(self) -> None:
+        """They may be half written, and may have tokens that only a lost history reveals."""
+        self._work.clear()
+        copy_plan(self._config.declaration.plan, self._work.path)
 
     def _prepare(self) -> tuple[Backend, Settings]:
         config, parameters, summary = self._config, self._parameters, self._summary

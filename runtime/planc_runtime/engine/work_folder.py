@@ -19,6 +19,7 @@ from planc_host.written_files.changes import discard_listed
 from planc_host.written_files.listing import announce_copy
 from planc_runtime.engine.node_data import DATA, crowds_out_results, is_disk_full, left_out_remark
 from planc_runtime.engine.scenario_folder import writing
+from planc_runtime.engine.summary.storage_remarks import note_left_out
 from planc_runtime.results.redaction import RECORD
 from planc_runtime.results.summary import FILE_NAME as SUMMARY
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
@@ -97,7 +98,7 @@ class WorkFolder:
             summary = ScenarioSummary.read(self.path)
             if summary.verdict is ScenarioVerdict.PASSED:
                 raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
-            summary.remarks += remarks
+            note_left_out(summary, remarks)
             summary.write(self.output)
         elif (self.path / SUMMARY).exists():
             write_atomically(self.output / SUMMARY, (self.path / SUMMARY).read_text("utf-8"))

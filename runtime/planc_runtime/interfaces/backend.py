@@ -160,11 +160,14 @@ class Backend(Protocol):
 
 
 @runtime_checkable
-class WarmsUp(Protocol):
+class RunsInFork(Protocol):
     """A simulated backend. Each of its runs is in a fork, whose imports and caches end with it."""
 
     def warm_up(self) -> None:
         """Do in the session's process what each fork would repeat. No code of the user may run."""
+
+    def writes_no_files(self, package: str) -> bool:
+        """Return whether the C code of a package is known to leave all writing to Python."""
 
 
 @runtime_checkable

@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import json
+import math
 import re
 import sys
 from bisect import bisect_right
@@ -240,7 +241,8 @@ def _encodings(value: str) -> set[bytes]:
 
 def _inside_base64(data: bytes) -> Iterator[str]:
     """Yield what a value becomes within a longer Base64 text, such as that of basic `auth`."""
-    for start in range(3):
-        groups = data[start : start + (len(data) - start) // 3 * 3]
-        if len(encoded := base64.b64encode(groups).decode()) >= LONG:
+    for before in range(3):
+        # The first and the last character may also have bits of the neighbouring bytes.
+        first, last = math.ceil(before * 8 / 6), (before + len(data)) * 8 // 6
+        if len(encoded := base64.b64encode(bytes(before) + data).decode()[first:last]) >= LONG:
             yield encoded

@@ -33,13 +33,12 @@ WITHOUT_LANDLOCK = """
 from planc_host.system_calls import landlock
 landlock.is_available = lambda: False
 """
-REFUSED = """
+WRITER = """
 from pathlib import Path
-import asyncio, ctypes
+import asyncio, ctypes, os
 
 async def main(node):
-    file = node.params["file"]
-    (Path.home() / "notes").open("a").close()
+    file = os.path.expanduser(node.params["file"])
     WRITE
     await asyncio.Event().wait()
 """
@@ -119,30 +118,42 @@ def test_no_write_reaches_a_real_file(folder, user, host, command):
     assert "1 passed" in output, output
 
 
-@pytest.mark.parametrize(
-    ("host", "write", "refusal"),
-    [
-        ("landlock", "Path(file).touch()", "a write to {}/elsewhere"),
-        ("neither", "Path(file).touch()", "a write to {}/elsewhere"),
-        ("landlock", "assert ctypes.CDLL(None).creat(file.encode(), 0) > 0", "a write of C code"),
-    ],
-)
-def test_a_service_does_not_fail_for_a_write_that_planc_has_refused(folder, host, write, refusal):
+BY_PYTHON, BY_C = "Path(file).write_text('new')", "assert C.creat(file.encode(), 0o644) > 0"
+
+
+def run_write(folder, host, write, file):
     project = new_project(folder, host)
-    (project / "plans/refused.py").write_text(REFUSED.replace("WRITE", write))
-    (folder / "home/notes").write_text("mine")
-    (project / "plans/p.plan").write_text(f"""plan "Refused"
+    for place in (folder, folder / "home"):
+        (place / "notes").write_text("mine")
+    loading = "C = ctypes.CDLL(None); " if write == BY_C else ""
+    (project / "plans/writer.py").write_text(WRITER.replace("WRITE", loading + write))
+    (project / "plans/p.plan").write_text(f"""plan "A write"
 service app {{
-  python "refused:main"
-  param  file = "{folder}/elsewhere"
+  python "writer:main"
+  param  file = "{file}"
 }}
 scenario "it runs" {{
   wait 1s
   expect app.n1.running
 }}
 """)
+    return " ".join(run(project, None, host, "planc run --on sim").split())
 
-    output = " ".join(run(project, None, host, "planc run --on sim").split())
 
-    assert "1 failed" not in output
-    assert f"so it refused {refusal.format(folder)}" in output, output
+@pytest.mark.parametrize(
+    ("host", "write"), [("landlock", BY_PYTHON), ("landlock", BY_C), ("neither", BY_PYTHON)]
+)
+def test_a_service_does_not_fail_for_a_write_that_planc_has_refused(folder, host, write):
+    output = run_write(folder, host, write, folder / "notes")
+
+    assert "1 inconclusive" in output, output
+    assert f"so it refused a change of {folder}/notes" in output, output
+
+
+@pytest.mark.parametrize("write", [BY_PYTHON, BY_C])
+@pytest.mark.parametrize("file", ["~/notes", "/tmp/NEW"])
+def test_a_confined_service_can_write_where_services_do(folder, write, file):
+    file = file.replace("NEW", f"{folder.name}.lock")
+
+    assert "1 passed" in run_write(folder, "landlock", write, file)
+    assert not os.path.exists(file)

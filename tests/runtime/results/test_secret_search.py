@@ -88,3 +88,15 @@ def test_a_history_keeps_equal_values_equal_and_different_ones_different(tmp_pat
     assert [*map(shown.index, shown)] == [*map(values.index, values)]
     assert [each["value"] for each in masked] == [{each: each} for each in shown]
     assert not [each for each in values if each in file.read_text()]
+
+
+@pytest.mark.parametrize("user", [b"a:", b"an:", b"ann:"])
+@pytest.mark.parametrize("password", ["Gt7h2k9s4x", "Gt7h2k9s4xq", "Gt7h2k9s4xqz"])
+def test_no_character_of_a_secret_can_be_decoded_from_base64(user, password):
+    encoded = base64.b64encode(user + password.encode() + b"@host")
+
+    masked = Redactor([password]).masked(encoded)
+
+    # A character of Base64 has six bits, and those at the two ends are shared with a neighbour.
+    assert 6 * masked.count(b"*") > 8 * len(password) - 12
+    assert 6 * masked.index(b"*") < 8 * len(user) + 6

@@ -14,6 +14,7 @@ from planc_runtime.backends.sim.cluster_environment import SimWorld
 from planc_runtime.backends.sim.halt_errors import Deadlock, NothingScheduled, ProcessGone
 from planc_runtime.backends.sim.processes.code_cache import CODE_CACHE, dataclasses_compiled_once
 from planc_runtime.backends.sim.processes.garbage_collection import COLLECTION_POLICY
+from planc_runtime.backends.sim.processes.package_sharing_policy import is_always_shared
 from planc_runtime.backends.sim.scheduling import determinism_tracing
 from planc_runtime.backends.sim.scheduling.deterministic_task_hashes import silence
 from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
@@ -31,7 +32,7 @@ class SimBackend:
     _indexed_modules = 0
 
     def warm_up(self) -> None:
-        """See `WarmsUp`."""
+        """See `RunsInFork`."""
         CODE_CACHE.share()
         # These packages hold no observable state, so each node may find them loaded.
         for name in CODE_CACHE.wanted():
@@ -42,6 +43,10 @@ class SimBackend:
             # Installing the patches imports what they replace, and finds the references to that.
             with install():
                 SimBackend._indexed_modules = len(sys.modules)
+
+    def writes_no_files(self, package: str) -> bool:
+        """See `RunsInFork`."""
+        return is_always_shared(package)
 
     def execute[T](self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` in virtual time.

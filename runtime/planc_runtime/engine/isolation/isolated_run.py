@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from planc_host import OWN_PACKAGES
 from planc_host.file_view.entered_view import Entered
 from planc_host.forked_call import ForkDied, call_in_fork, in_parent
+from planc_runtime.engine.isolation.early_ends import NotIsolated
 from planc_runtime.engine.isolation.outer_coverage import reporting_to_session
 from planc_runtime.engine.isolation.private_files import (
     PrivateFiles,
@@ -23,8 +24,7 @@ from planc_runtime.engine.isolation.private_files import (
 )
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.summary.finished_run import FinishedRun
-from planc_runtime.errors import CannotRun
-from planc_runtime.interfaces.backend import Backend, Settings, WarmsUp
+from planc_runtime.interfaces.backend import Backend, RunsInFork, Settings
 from planc_runtime.plan.expressions.project_root import ProjectRoot
 from planc_runtime.results.known_secrets import SECRETS, KnownSecrets
 from planc_vocabulary.phrases import CutLists
@@ -36,10 +36,6 @@ type Execution = Callable[[ScenarioConfig, Settings], FinishedRun]
 
 _wanted: list[str] = []
 """The modules that the last fork had to import, and that the next one should find loaded."""
-
-
-class NotIsolated(CannotRun):
-    """The simulation's process could not begin, or has died. It has written no results."""
 
 
 class _Learned(NamedTuple):
@@ -54,15 +50,17 @@ class _Learned(NamedTuple):
 def run_isolated(
     execute: Execution, config: ScenarioConfig, settings: Settings, backend: Backend
 ) -> FinishedRun:
-    """Return or raise what `execute` does. Raises NotIsolated."""
+    """Return or raise what `execute` does. Raises NotIsolated or BeginAgain."""
     _import_wanted()
-    if isinstance(backend, WarmsUp):
+    is_harmless: Callable[[str], bool] = sys.stdlib_module_names.__contains__
+    if isinstance(backend, RunsInFork):
         backend.warm_up()
+        is_harmless = backend.writes_no_files
     learn = partial(_learn, config)
     callbacks = [each for each in (learn, config.options.progress) if each is not None]
     with ExitStack() as stack:
         try:
-            files = stack.enter_context(private_files(settings, config.root))
+            files = stack.enter_context(private_files(settings, config.root, is_harmless))
         except OSError as error:
             raise NotIsolated(
                 f"cannot copy the project for its nodes: {error}",

@@ -20,7 +20,8 @@ from planc_runtime.interfaces.backend import Settings
 lazy from planc_host.file_view import builder
 lazy from planc_host.file_view.foreign_owners import foreign_folders
 lazy from planc_host.system_calls import namespaces
-lazy from planc_runtime.engine.isolation.project_in_copy import ProjectInCopy
+lazy from planc_runtime.engine.isolation.project_in_copy import project_in_copy
+lazy from planc_runtime.engine.isolation.unseen_code import IsHarmless
 
 _TEMPORARY = f"{SANDBOX_STORE}-tmp"
 _shown: set[tuple[str, bool]] = set()
@@ -35,13 +36,18 @@ class PrivateFiles(Protocol):
 
 
 @contextmanager
-def private_files(settings: Settings, project: Path) -> Iterator[PrivateFiles]:
+def private_files(
+    settings: Settings, project: Path, is_harmless: IsHarmless
+) -> Iterator[PrivateFiles]:
     """Raises OSError if the project can be neither shown nor copied."""
     store = settings.directory.resolve() / SANDBOX_STORE
     with ExitStack() as stack:
         stack.callback(discard, store)
         stack.callback(discard, settings.directory / _TEMPORARY)
-        files = _view(settings, project, store) or ProjectInCopy(settings, project, store)
+        if (files := _view(settings, project, store)) is None:
+            # The simulation empties the scenario's folder of working files before `close`.
+            stack.callback(discard, beside := store.parent.with_name(SANDBOX_STORE))
+            files = project_in_copy(settings, project, beside, is_harmless)
         stack.callback(files.close)
         yield files
 

@@ -1,22 +1,16 @@
-"""An audit hook that refuses the writes of Python outside some folders, and notes each refusal.
+"""An audit hook that sees the writes of Python outside some folders before they happen.
 
-Landlock refuses silently, and permits a change of a file's mode or times. A host without it has
-only this guard, which does not see what C code opens by itself.
+It does not see what C code opens by itself.
 """
 
 import errno
 import os
 import sys
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import suppress
 from functools import partial
 from typing import Any, NamedTuple
 from urllib.parse import unquote, urlsplit
 
-from planc_host.file_view import hindrances
-from planc_host.forked_call import in_parent
-from planc_host.platform_support import ON_LOCAL
-from planc_host.private_home import PrivateHome
 from planc_host.system_calls.descriptors import path_of, resolved
 
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
@@ -82,42 +76,24 @@ _TARGETS: dict[str, Callable[..., Any]] = {
 """For each audit event, the function that finds the files that it is about to change."""
 
 
-def refuse_writes_outside(folders: Sequence[str], home: PrivateHome) -> None:
-    """Guard this process for the rest of its life. The folders have no links in their paths."""
+def guard_writes(folders: Sequence[str], on_outside: Callable[[str], object]) -> None:
+    """Pass each other place to `on_outside`, and then refuse the write.
+
+    This holds for the rest of the process's life. The folders have no links in their paths.
+    """
     allowed = tuple(f"{each}/" for each in folders)
 
     def audit(event: str, arguments: tuple[Any, ...]) -> None:
         if event in _TARGETS:
-            for target in _TARGETS[event](*arguments):
-                if is_allowed(target):
-                    continue
-                if not isinstance(target.path, int):
-                    # The session does this, because its own writes would pass through the guard.
-                    with suppress(OSError):
-                        in_parent(home.unlink_way, _absolute(target.path, target.folder))
-                if not is_allowed(target):
-                    _refuse(_place_of(target))
-
-    def is_allowed(target: _Target) -> bool:
-        place = _place_of(target)
-        # A pipe or a socket has no path.
-        return not place.startswith("/") or f"{place}/".startswith(allowed)
+            for place in map(_place_of, _TARGETS[event](*arguments)):
+                # A pipe or a socket has no path.
+                if place.startswith("/") and not f"{place}/".startswith(allowed):
+                    # Python does without its bytecode, so that refusal hinders nothing.
+                    if "/__pycache__/" not in f"{place}/":
+                        on_outside(place)
+                    raise PermissionError(errno.EACCES, os.strerror(errno.EACCES), place)
 
     sys.addaudithook(audit)
-
-
-def explain_refusal(write: str) -> str:
-    return (
-        f"this host gives planc no private view of the files, so it refused {write}; "
-        f"write below the project, HOME or TMPDIR, or run the plan with {ON_LOCAL}"
-    )
-
-
-def _refuse(place: str) -> None:
-    # Python does without its bytecode, so that refusal hinders nothing.
-    if "/__pycache__/" not in f"{place}/":
-        hindrances.note(explain_refusal(f"a write to {place}"))
-    raise PermissionError(errno.EACCES, os.strerror(errno.EACCES), place)
 
 
 def _place_of(target: _Target) -> str:

@@ -5,6 +5,7 @@ import os
 import re
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from pathlib import Path
 
 from planc_host.confinement import Confinement
 from planc_runtime.linux.confinement.file_changes import FileChange, file_changes
@@ -78,14 +79,19 @@ class WriteGuard:
                 continue
             if not self._policy.allows(each.effect, path):
                 if not self._policy.is_optional(path):
-                    self._note(
-                        f"{_CAUSE}, so it refused a change of {path}; "
-                        "write below the project, HOME or TMPDIR"
-                    )
+                    self._note(f"{_CAUSE}, so it refused a change of {path}; {self._advice(path)}")
                 return False
             if name in ("unlink", "unlinkat", "rmdir"):
                 self._policy.note_removal(path, is_folder=_removes_folder(name, call))
         return True
+
+    def _advice(self, path: str) -> str:
+        if self._home.real in Path(path).parents:
+            return (
+                "the private HOME has links to your files, and a program that resolves one gets "
+                "the real path, so keep that data below the project or `{node.data}`"
+            )
+        return "write below the project, HOME or TMPDIR"
 
     def _destination(self, change: FileChange, call: Call) -> str | None:
         """Return the path without links. A pipe or a file in memory has none."""

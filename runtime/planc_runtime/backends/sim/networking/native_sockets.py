@@ -18,7 +18,6 @@ from typing import Any
 
 from planc_host.platform_support import ON_LOCAL
 from planc_host.system_calls.descriptors import OWN_DESCRIPTORS, address_family
-from planc_runtime.backends.sim.processes.native_errors import take_error
 from planc_runtime.errors import NotSupported
 
 HELP = f"sockets that C code creates are not simulated, so run the plan with {ON_LOCAL}"
@@ -33,7 +32,23 @@ def refusal(node: str | None) -> NotSupported:
 
 def take_address_error() -> bool:
     """Return whether this thread's last real error was about an address, and forget it."""
-    return take_error(_ADDRESS_ERRORS) is not None
+    locate = _errno_location()
+    current = ctypes.c_int() if locate is None else locate().contents
+    # With `use_errno`, ctypes moves the error to a copy of its own.
+    if current.value not in _ADDRESS_ERRORS and ctypes.get_errno() not in _ADDRESS_ERRORS:
+        return False
+    current.value = 0
+    ctypes.set_errno(0)
+    return True
+
+
+@cache
+def _errno_location() -> Any:
+    libc = ctypes.PyDLL(None)
+    locate = getattr(libc, "__errno_location", None) or getattr(libc, "__error", None)
+    if locate is not None:
+        locate.restype = ctypes.POINTER(ctypes.c_int)
+    return locate
 
 
 @cache

@@ -14,11 +14,9 @@ from functools import partial
 from itertools import repeat
 from typing import Any, Protocol
 
-from planc_host.file_view import hindrances
 from planc_runtime.backends.sim.networking import native_sockets
 from planc_runtime.backends.sim.processes.current_process import CONTEXT_OWNER, PROCESS
 from planc_runtime.backends.sim.processes.exit_handlers import ExitHandlers
-from planc_runtime.backends.sim.processes.native_errors import take_error
 from planc_runtime.backends.sim.scheduling.callbacks import Callback
 from planc_runtime.backends.sim.scheduling.readiness import Readiness
 from planc_runtime.backends.sim.scheduling.threads import ThreadScheduler
@@ -167,17 +165,12 @@ class Process:
             self._drain_soon()
 
     def check_native_error(self) -> None:
-        """Refuse the run if C code of a node has just failed on the real network, and note a
-        write that its confinement has just refused.
+        """Refuse the run if C code of a node has just failed on the real network.
 
         Call it where a failure is reported, before other calls overwrite the thread's `errno`.
         """
-        if not self.is_node or self.dead:
-            return
-        if native_sockets.take_address_error():
+        if self.is_node and not self.dead and native_sockets.take_address_error():
             self.loop.refused.append(native_sockets.refusal(self.name))
-        elif hindrances.BY_ERROR and (error := take_error(hindrances.BY_ERROR)):
-            hindrances.note(hindrances.BY_ERROR[error])
 
     def log_text(self, text: str) -> None:
         """Write to the log. Only nodes have one."""
