@@ -1,15 +1,12 @@
 """Connection handling for the probes and clients of libraries whose drivers are asynchronous."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from planc_runtime.clients.python import Refused
 
-T = TypeVar("T")
 STATUS_TIMEOUT = 1.0
 CONNECT_TIMEOUT = 1.5
 """It is shorter than the clients' timeouts, so that an unsent request is not an unknown one."""
@@ -21,7 +18,6 @@ class Closable(Protocol):
     async def close(self) -> None: ...
 
 
-C = TypeVar("C", bound=Closable)
 _connections: dict[tuple[str, str], tuple[int, Any]] = {}
 
 
@@ -29,7 +25,9 @@ def describe(error: BaseException) -> str:
     return str(error) or type(error).__name__
 
 
-async def probe(node: Any, create: Callable[[], C], query: Callable[[C], Awaitable[T]]) -> T:
+async def probe[C: Closable, T](
+    node: Any, create: Callable[[], C], query: Callable[[C], Awaitable[T]]
+) -> T:
     """Run a query on a node's persistent connection. Raises ConnectionError."""
     key = node.cluster, node.name
     # The connection is taken out, so that concurrent probes never share one.
@@ -61,7 +59,7 @@ async def is_ready(check: Awaitable[object]) -> bool:
     return False
 
 
-async def before_request(preparation: Awaitable[T], *rejections: type[Exception]) -> T:
+async def before_request[T](preparation: Awaitable[T], *rejections: type[Exception]) -> T:
     """Await the steps that precede a request. If they fail, the request was certainly not sent.
 
     planc records a ConnectionRefusedError as a failure, and tries another node. The history keeps

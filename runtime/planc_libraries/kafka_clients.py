@@ -1,7 +1,5 @@
 """Client of a Kafka topic. Each instance talks to one broker, and sends a record at most once."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from typing import Any

@@ -4,8 +4,6 @@ aiokafka's producer resends a record after an error, and no setting prevents tha
 follows the advertised listeners, which in a Compose file often name `localhost`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -4,8 +4,6 @@ Neither Debian nor conda-forge has Kafka. This puts its jars into the Python env
 with a minimal `kafka-run-class.sh` in place of that of Apache's archive.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Readiness and status probes for Kafka."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

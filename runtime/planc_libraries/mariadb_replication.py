@@ -1,7 +1,5 @@
 """Set-up of the replication between MariaDB or MySQL nodes, and promotion of a replica."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from contextlib import closing

@@ -1,7 +1,5 @@
 """The bodies of the messages that the clients of brokers send, which are JSON."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_runtime.interfaces.exact_json import json_text, parse_json

@@ -1,7 +1,5 @@
 """Clients of MongoDB. Each instance talks to one server, and sends each request at most once."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable
 from typing import Any, TypeVar
 

@@ -1,7 +1,5 @@
 """A direct connection to one MongoDB server, without automatic retries."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

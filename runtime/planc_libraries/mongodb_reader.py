@@ -1,7 +1,5 @@
 """Reader of an application's documents in MongoDB; see stores.plan."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress

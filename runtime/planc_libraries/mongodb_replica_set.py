@@ -1,7 +1,5 @@
 """Formation of a replica set from the nodes of the service `mongodb`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Readiness and status probes for MongoDB. The command `hello` needs no credentials."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_libraries.async_connections import is_ready, probe

@@ -1,7 +1,5 @@
 """Clients of a JetStream stream. Each instance has one connection, which never reconnects."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from base64 import b64decode

@@ -1,7 +1,5 @@
 """Readiness and status probes for PostgreSQL."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Client of a RabbitMQ queue. Each instance has one connection, and never resends a message."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any

@@ -4,8 +4,6 @@ The status comes from the Prometheus plug-in, which the official image enables. 
 node's own state, whereas the management API blocks while another node is unreachable.
 """
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Evaluation of the queries of the library `stores` on records that consist of JSON values."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Mapping
@@ -65,7 +63,7 @@ def decoded(text: str) -> Any:
     """Return the object or array in a text, or else the text."""
     try:
         return parse_json(text) if text.startswith(("{", "[")) else text
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return text
 
 

@@ -3,8 +3,6 @@
 WAIT covers only the writes of its own connection, so both commands use the same one.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_libraries.redis_connection import Connection, ErrorReply

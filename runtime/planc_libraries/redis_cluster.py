@@ -1,7 +1,5 @@
 """Formation of a Redis Cluster from the running nodes of the service `shard`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack, closing

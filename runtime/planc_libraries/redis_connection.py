@@ -1,7 +1,5 @@
 """Minimal Redis connection for the library's probes and clients. It never resends a command."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

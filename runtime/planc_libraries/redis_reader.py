@@ -1,7 +1,5 @@
 """Reader of an application's lasting keys in Redis or Valkey; see stores.plan."""
 
-from __future__ import annotations
-
 import re
 import socket
 from collections.abc import Collection, Iterator, Sequence

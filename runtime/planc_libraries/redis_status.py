@@ -1,7 +1,5 @@
 """Readiness and status probes for Redis servers, sentinels and cluster nodes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from planc_libraries.redis_connection import probe

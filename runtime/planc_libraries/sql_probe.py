@@ -1,14 +1,11 @@
 """Persistent SQL connections for status probes. A new connection per poll would load the server."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
-from typing import Any, TypeVar
+from typing import Any
 
-T = TypeVar("T")
 TIMEOUT = 1.0
 
 
@@ -20,7 +17,7 @@ class _Session:
         self.pending: Future[Any] | None = None
         self.connection: Any = None
 
-    def run(self, connect: Callable[[], Any], query: Callable[[Any], T]) -> T:
+    def run[T](self, connect: Callable[[], Any], query: Callable[[Any], T]) -> T:
         try:
             self.connection = self.connection or connect()
             return query(self.connection)
@@ -35,7 +32,7 @@ class _Session:
 _sessions: dict[tuple[str, str, int], _Session] = {}
 
 
-async def probe(node: Any, connect: Callable[[], Any], query: Callable[[Any], T]) -> T:
+async def probe[T](node: Any, connect: Callable[[], Any], query: Callable[[Any], T]) -> T:
     """Run a query on a node's connection. Raises ConnectionError."""
     key = node.cluster, node.ip, node.starts
     if key not in _sessions:

@@ -8,8 +8,6 @@ Each query runs on a fresh private copy. Opening the file itself would take lock
 journal of a crashed application, and create `-wal` and `-shm` files with the wrong owner.
 """
 
-from __future__ import annotations
-
 import sqlite3
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,7 @@
 """Factory that creates a client's connection with the transport for its protocol.
 
 It imports a protocol's transport only when a client uses it. The package imports this module, so
-routing and HTTP are imported late too: the Python processes of each run need neither.
+routing and HTTP are imported lazily too: the Python processes of each run need neither.
 """
 
 import importlib

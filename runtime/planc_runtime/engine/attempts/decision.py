@@ -30,8 +30,6 @@ _MAY_BE_FLAKY = (
     "that its private view of the files intercepts"
 )
 
-# The other modules of this package are imported late, because most scenarios need none of them.
-
 
 def decide(
     config: ScenarioConfig, *, repeat: int = 0, repeats: int = 1

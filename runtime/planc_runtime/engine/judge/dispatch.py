@@ -83,7 +83,6 @@ def _verdict(claim: Claim, record: RunRecord) -> Verdict:
             return unless_silent(verdict, record.history, window, record.whole_run())
         case Property() | Durability():
             return _of_history(claim, record, gathers=True, measures_power=True)
-        # The other rules are imported late, because many scenarios need none of them.
         case Limit():
             return judge_limit(claim, record)
         case NoRegression():

@@ -262,7 +262,6 @@ class RunResults:
 
 
 def _judge_sighting(sighting: Sighting) -> Verdict | None:
-    # The rules are imported late, because a healthy system needs none of them.
     if isinstance(sighting, Unserved):
         return judge_outage(sighting)
     return judge_restarts(sighting) if isinstance(sighting, Restarts) else judge_sidecar(sighting)
