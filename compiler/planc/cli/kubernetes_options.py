@@ -15,6 +15,7 @@ from planc.cli.arguments import Parser
 from planc.errors import UsageError, flag_of
 from planc.execution.runner.selection import Selection
 lazy from planc.cli import kubernetes_target
+lazy from planc.execution.remote.kubernetes.target import Target
 lazy from planc.project.project import Compiled, Project
 
 _OPTIONS = (
@@ -78,7 +79,7 @@ def add_options(parser: Parser, *, dry_run: bool = False) -> None:
                help="list the targets, faults and permissions, and change nothing")  # fmt: skip
 
 
-def read_target(options: argparse.Namespace, backends: Collection[str]) -> object | None:
+def read_target(options: argparse.Namespace, backends: Collection[str]) -> Target | None:
     """Return the target, or None if the command does not use the backend. Raises UsageError."""
     given = [name for name in _OPTIONS if getattr(options, name)]
     if "kubernetes" not in backends:
@@ -92,7 +93,7 @@ def read_target(options: argparse.Namespace, backends: Collection[str]) -> objec
 
 def runner_pod_for(
     options: argparse.Namespace,
-    target: object | None,
+    target: Target | None,
     project: Project,
     compiled: Compiled,
     only: tuple[str, ...] = (),

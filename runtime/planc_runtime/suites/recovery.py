@@ -4,6 +4,7 @@ import math
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from itertools import takewhile
+from typing import cast
 
 from planc_runtime.engine.overload.patience import recovery_bound
 from planc_runtime.engine.record.recovery import (
@@ -18,6 +19,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.retries import Retries, Schedule
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.verdict import Concern, Result, Verdict
+from planc_runtime.interfaces.suites import RunsSuite
 from planc_runtime.suites.execution import Execution
 from planc_runtime.suites.runner import SuiteRunner
 from planc_runtime.suites.verification import verify_passes
@@ -45,8 +47,9 @@ class SuiteRecovery:
     _pending: set[SuiteRunner] = field(default_factory=set)
     """The commands that have yet to pass after their latest load."""
 
-    async def after_block(self, suite: SuiteRunner) -> None:
+    async def after_block(self, suite: RunsSuite) -> None:
         """Judge the executions of a block. Recovery waits if a fault outlasts the block."""
+        suite = cast("SuiteRunner", suite)  # The engine hands back what `open_suite` gave it.
         healing = self._healing(suite)
         self._suites[suite] = None
         if not await suite.conclude(healing.faults, self._system_size(suite)):

@@ -3,15 +3,19 @@
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.loading.file_path_resolver import PathError, ResolvedPath, resolve_library
-from planc.analysis.loading.used_stack import ReadData, UsedStack
+from planc.analysis.loading.used_stack import ReadData
 from planc.cache import Inputs
 from planc.diagnostics import Diagnostic
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import USE_CHAIN
 lazy from planc.analysis.compose.stack_loader import load_used_stack
+
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
+    from planc.analysis.compose.stack_loader import LoadedStack
 
 Read = Callable[[str], tuple[n.File, list[Diagnostic]]]
 """A function that parses the file at a path relative to the project root."""
@@ -33,7 +37,7 @@ class SourceTree:
     tree: n.File
     diagnostics: list[Diagnostic]
     uses: list[ResolvedUse] = field(default_factory=list)
-    stacks: list[UsedStack] = field(default_factory=list)
+    stacks: list[LoadedStack] = field(default_factory=list)
     incomplete: bool = False
     """Whether a `use` could not be resolved, so that names may be missing."""
     tried: set[str] = field(default_factory=set)
