@@ -9,7 +9,7 @@ import gc
 
 ONCE_OPTION = "--once"
 """Makes a fork server become the session of its first request."""
-_LOADING = (200_000, 10, 100)
+_LOADING = (400_000, 10, 100)
 """The collector's thresholds during imports, which create many objects and little garbage."""
 _RUNNING = (700, 10, 100)
 """Short pauses as by default, but rarer full collections, which scan all imported modules."""
