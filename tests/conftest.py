@@ -14,7 +14,6 @@ from planc_host.platform_support import host_system
 from planc_host.startup_tuning import postpone_collections, resume_collections
 from support import host_overload, portable_tests, selection, shared_modules, timeouts
 from support.launch import plugin as launch_plugin
-from support.unforked import simulating_in_this_process
 lazy from planc_runtime.report.html import compile_templates
 
 # The duration of an example depends more on the host's other work than on the code.
@@ -118,12 +117,6 @@ def pytest_collection_finish() -> None:
     shared_modules.share_with_nodes()
     resume_collections()
     sys.dont_write_bytecode = True
-
-
-@pytest.fixture
-def unforked() -> Iterator[None]:
-    with simulating_in_this_process():
-        yield
 
 
 @pytest.fixture(scope="session", autouse=True)

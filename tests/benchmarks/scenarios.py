@@ -154,16 +154,9 @@ def measure(module: str, test: str, sampled: bool) -> dict[str, Any]:
 
 def serve() -> None:
     """Answer each line of standard input, a scenario's, with a measurement."""
-    if hasattr(forkserver, "prepare"):
-        forkserver.prepare()
-    else:
-        for name in forkserver.PRELOADED:
-            importlib.import_module(name)
-        forkserver.compile_templates()
+    forkserver.prepare()
     gc.freeze()
     for line in sys.stdin:
-        if hasattr(forkserver, "load_what_runs_want"):
-            forkserver.load_what_runs_want()
         print(json.dumps(in_a_fork(lambda: measure(*json.loads(line)))), flush=True)  # noqa: B023
 
 
@@ -176,7 +169,7 @@ class Side:
 
     def __init__(self, root: Path, project: Path = ROOT, core: int | None = None) -> None:
         self._process = subprocess.Popen(
-            [sys.executable, __file__, "--serve"],
+            [sys.executable, root / "tests/benchmarks/scenarios.py", "--serve"],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             text=True,

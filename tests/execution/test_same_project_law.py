@@ -50,11 +50,13 @@ async def main(node):
 """
 WITNESS = """
 import os, sys
+from planc_host.forked_call import in_parent
 
 def note():
     has_path = any(each.endswith("team_path") for each in sys.path)
-    with open("seen", "a") as file:
-        print(has_path or "TEAM" in os.environ, "PYTEST_VERSION" in os.environ, file=file)
+    row = has_path or "TEAM" in os.environ, "PYTEST_VERSION" in os.environ
+    # The simulation's own writes are discarded.
+    in_parent(exec, f"with open('seen', 'a') as file: print(*{row}, file=file)", {})
 """
 SETS = "import os\nos.environ['TEAM'] = '1'\n"
 FIXTURE = """

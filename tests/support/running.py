@@ -5,8 +5,8 @@ from pathlib import Path
 
 from planc.cli.main import main
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.run import run_scenario
 from planc_runtime.results.summary import ScenarioSummary
+from support.unforked import run_scenario
 
 
 def ran(

@@ -6,7 +6,7 @@ measurement spans the whole scenario, and a simulated crash loses no data.
 
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import closing, contextmanager, nullcontext, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from functools import lru_cache
 from pathlib import Path
 from types import ModuleType
@@ -126,10 +126,11 @@ class CoverageMeasurement:
                 coverage.save()
         recorded = coverage.get_data()
         if copy is not None:
-            with closing(CoverageData(no_disk=True)) as of_copy:
-                of_copy.update(recorded)
-                recorded.erase()
-                recorded.update(of_copy, map_path=lambda name: _moved(name, copy, root))
+            of_copy = CoverageData(no_disk=True)
+            of_copy.update(recorded)
+            recorded.erase()
+            recorded.update(of_copy, map_path=lambda name: _moved(name, copy, root))
+            of_copy.close(force=True)
         # Test modules and the Python files next to a plan are run by the scenario, not by nodes.
         tests = {module.parent, (root / self._declaration.plan.source).parent} - {root}
         recorded.purge_files([

@@ -67,7 +67,7 @@ lazy from planc_runtime.engine.watches.hand_back_check import check_hand_back
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
-    from planc_runtime.engine.startup.mock_server import MockServers
+    from planc_runtime.engine.mocks.server import MockServers
     from planc_runtime.engine.watches.crash_loops import CrashLoops
 
 

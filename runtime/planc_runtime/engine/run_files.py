@@ -13,7 +13,7 @@ from planc_runtime.engine.scenario_folder import (
     remove_data,
     writing,
 )
-from planc_runtime.engine.secret_masking import mask_run
+from planc_runtime.engine.secrets.masking import mask_run
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.storage_remarks import note_left_out
 from planc_runtime.engine.work_folder import WorkFolder

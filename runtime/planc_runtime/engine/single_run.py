@@ -29,7 +29,7 @@ from planc_runtime.engine.scenario_folder import (
     exposing_files_folder,
     writing,
 )
-from planc_runtime.engine.secret_masking import (
+from planc_runtime.engine.secrets.masking import (
     add_private_files,
     collect_secrets,
     with_masked_progress,
@@ -63,12 +63,12 @@ from planc_vocabulary.io_steps import SQL_STATEMENTS
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
 lazy from planc_runtime.clients.sql.driver_addresses import without_redirections
-lazy from planc_runtime.engine.compose.compose_stacks import with_stacks
-lazy from planc_runtime.engine.coverage_measurement import CoverageMeasurement
-lazy from planc_runtime.engine.startup.withheld_builds import (
+lazy from planc_runtime.engine.builds.withheld_builds import (
     forbidding_old_files,
     runs_code_outside,
 )
+lazy from planc_runtime.engine.compose.compose_stacks import with_stacks
+lazy from planc_runtime.engine.coverage_measurement import CoverageMeasurement
 lazy from planc_runtime.engine.summary.early_endings import (
     Excluded,
     is_scenario_error,

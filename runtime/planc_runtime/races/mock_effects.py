@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from planc_runtime.engine.startup.mock_server import MockServer
+from planc_runtime.engine.mocks.server import MockServer
 from planc_runtime.races.changes import Aspect, Place
 
 _SAFE_METHODS = ("GET", "HEAD", "OPTIONS")

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from contextlib import AsyncExitStack, closing, suppress
 
 from planc_runtime.databases.contents import DatabaseError
-from planc_runtime.engine.startup.mock_server import MockServer
+from planc_runtime.engine.mocks.server import MockServer
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements

@@ -33,8 +33,8 @@ from planc_runtime.suites.output import keep_output
 from planc_runtime.suites.reports import Reports
 from planc_runtime.suites.stub import CannotStub, Stub
 from planc_runtime.suites.traffic import Traffic
-lazy from planc_runtime.engine.startup.command_files import words_in
-lazy from planc_runtime.engine.startup.withheld_builds import require_real_files
+lazy from planc_runtime.engine.builds.command_files import words_in
+lazy from planc_runtime.engine.builds.withheld_builds import require_real_files
 
 _LAUNCHER = (sys.executable, "-I", "-S", str(Path(__file__).with_name("launcher.py")))
 _SHELL_OPERATORS = frozenset({"&&", "||", "|", ">", "2>&1"})

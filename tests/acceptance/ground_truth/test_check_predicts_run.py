@@ -22,8 +22,8 @@ from planc import pipeline
 from planc.diagnostics import Diagnostic, Severity
 from planc.project.host_capabilities import HostCapabilities
 from planc_runtime.engine import options
-from planc_runtime.engine.run import run_scenario
 from planc_runtime.results.summary import ScenarioSummary
+from support.unforked import run_scenario
 
 pytestmark = pytest.mark.process
 

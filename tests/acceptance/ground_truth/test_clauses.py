@@ -24,8 +24,8 @@ from planc.cli.verbs import run as verb
 from planc.execution.runner.executor import Executor
 from planc.execution.runner.purposes import TEST
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.run import run_scenario
 from planc_runtime.results.summary import ScenarioSummary
+from support.unforked import run_scenario
 
 from .clauses.options import ELSEWHERE, OPTIONS, PLAN, SETTINGS, Observed, observe
 from .clauses.table import FOLDER, Row, clauses_of_grammar, rows

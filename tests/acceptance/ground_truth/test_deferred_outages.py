@@ -28,7 +28,7 @@ async def main(node):
 
 
 @pytest.fixture
-def play(tmp_path, monkeypatch, unforked):
+def play(tmp_path, monkeypatch):
     """Run a scenario as on real servers, with other traits in each run. All must be used."""
     script, assemble = SimpleNamespace(traits={}), single_run.assemble
     monkeypatch.setitem(sys.modules, "scripted_runs", script)

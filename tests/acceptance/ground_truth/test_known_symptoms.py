@@ -92,7 +92,6 @@ ANNOUNCED = {
 }
 
 
-@pytest.mark.usefixtures("unforked")
 @pytest.mark.parametrize(("case", "expected"), ANNOUNCED.values(), ids=ANNOUNCED)
 def test_a_failure_is_announced_before_the_scenario_goes_on(project, monkeypatch, case, expected):
     events = []

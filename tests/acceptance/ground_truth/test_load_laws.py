@@ -216,7 +216,6 @@ def test_the_clients_of_several_processes_meet_on_a_key(tmp_path):
     assert overlaps(result.logs["stress"], 0) > 0
 
 
-@pytest.mark.usefixtures("unforked")
 def test_the_errors_of_a_stress_run_are_quoted_without_secrets(tmp_path, monkeypatch):
     secret, engine = "a-long-secret-token", "planc_runtime.engine"
     errors = iter([Counter([f"500: {secret}"]), Counter()])

@@ -13,9 +13,9 @@ from planc.cli.main import main
 from planc.hunt.trials.trial import PlanFile
 from planc.hunt.trials.trial_result import TrialResult, read_trial_result
 from planc_runtime.engine import options
-from planc_runtime.engine.run import run_scenario
 from planc_runtime.results.summary import ScenarioSummary
 from support import rewording
+from support.unforked import run_scenario
 
 pytestmark = pytest.mark.process
 

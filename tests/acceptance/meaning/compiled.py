@@ -8,10 +8,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from tests.support.unforked import run_scenario
+
 from planc import pipeline
 from planc.diagnostics import Severity
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.run import run_scenario
 from planc_runtime.results.part_verdicts import part_results
 
 HEADER = 'plan "Meaning" { stress off }\nuse "counters.plan"\n'

@@ -10,6 +10,7 @@ from tests.commands.cli.test_run import gone
 from tests.execution.pytest_sessions.pytest_events import CONFTEST, JUNIT, VERDICTS
 from tests.execution.pytest_sessions.repository import Repository, junit_results, plan_text
 
+from planc_host.written_files.listing import announce
 from planc_runtime.results.report_outputs import pages_of, replacing_outputs
 
 pytestmark = pytest.mark.process
@@ -110,6 +111,7 @@ def test_a_module_that_is_not_collected(
     )
     repository.write({"conftest.py": hook, "plans/down.plan": plan_text(1)})
     with replacing_outputs(repository.root / "reports", [pages_of("up")]):
+        announce(repository.root / "reports/up/junit.xml")
         repository.write({"reports/up/junit.xml": "the verdict of an earlier run"})
 
     done = repository.start("planc", "run", *options.split())
@@ -123,9 +125,9 @@ def test_a_module_that_is_not_collected(
 @pytest.mark.parametrize("name", ["SIGKILL", "SIGINT"])
 def test_a_signal_to_the_controller_of_a_busy_worker(repository: Repository, name: str) -> None:
     code = (
-        "import os, pathlib, signal\ndef now():\n"
-        "    pathlib.Path('worker').write_text(str(os.getpid()))\n"
-        f"    os.kill(os.getppid(), signal.{name})\n    signal.pause()\n"
+        "import os, pathlib, signal\nfrom planc_host.forked_call import in_parent\ndef now():\n"
+        "    in_parent(pathlib.Path('worker').write_text, str(in_parent(os.getpid)))\n"
+        f"    in_parent(os.kill, in_parent(os.getppid), signal.{name})\n    signal.pause()\n"
     )
     plan = plan_text(1).replace("  expect", '  python "stop:now"()\n  expect')
     repository.write({"plans/stop.py": code, "plans/up.plan": plan})

@@ -146,10 +146,11 @@ def test_a_signal_to_planc_stops_the_child(tmp_path: Path) -> None:
                 os.kill(os.getpid(), signal.SIGTERM)
 
     started = session(tmp_path, WAIT_AND_TIDY, Interrupting())
+    before = signal.getsignal(signal.SIGTERM)
     with on_stop_signal(started.stop):
         ended = started.run()
     assert ended.status == 2
-    assert signal.getsignal(signal.SIGTERM) is signal.SIG_DFL
+    assert signal.getsignal(signal.SIGTERM) is before
 
 
 @pytest.mark.parametrize(

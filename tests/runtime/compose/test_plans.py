@@ -14,7 +14,7 @@ from planc_runtime.engine.compose.compose_stacks import (
     lower_cluster,
     read_stacks,
 )
-from planc_runtime.engine.startup.private_env_files import private_values
+from planc_runtime.engine.secrets.private_env_files import private_values
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Mount, Ulimit
 from planc_runtime.plan.declarations.entities import Cluster

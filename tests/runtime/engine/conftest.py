@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.run import run_scenario
 from planc_runtime.plan.sourcemap import module_map
 from planc_runtime.results.summary import ScenarioSummary
 from support.source_marks import with_marks_above
+from support.unforked import run_scenario
 
 SERVICE = (Path(__file__).parent / "tiny.py").read_text(encoding="utf-8")
 HEAD = """

@@ -10,9 +10,9 @@ from tests.benchmarks.growth.scenarios import ROWS
 
 from planc.cli.main import main
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.run import run_scenario
 from planc_runtime.results.summary import ScenarioSummary
 from support.call_counts import growth_of_calls
+from support.unforked import run_scenario
 
 pytestmark = pytest.mark.process
 Run = Callable[[int], ScenarioSummary]
@@ -37,7 +37,6 @@ def prepared(root: Path, name: str, sizes: list[int], edit: tuple[str, str] = ("
     return run
 
 
-@pytest.mark.usefixtures("unforked")
 @pytest.mark.parametrize(("name", "size"), [("run-watched-mock", 10), ("run-watched-load", 1)])
 def test_a_check_of_requests_is_linear(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, size: int

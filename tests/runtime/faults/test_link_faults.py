@@ -36,7 +36,6 @@ def test_a_limited_back_off_never_waits_longer(since: float, cut: float, longest
     assert next_attempt(since, healed) <= healed + RTO_MAX + 1e-9
 
 
-@pytest.mark.usefixtures("unforked")
 def test_a_cluster_has_the_links_that_its_plan_gives_it(
     project: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 from planc_host.system_calls import locks
+from planc_runtime.engine.builds.build_commands import provide_builds
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.scenario_config import BuildUse
-from planc_runtime.engine.startup.build_commands import provide_builds
 from planc_runtime.plan.declarations.entities import Service
 
 from .test_own_programs import SERVER, write

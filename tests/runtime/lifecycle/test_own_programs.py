@@ -101,7 +101,7 @@ def test_a_failed_build_ends_a_hunt_with_its_output(project, capsys):
 
 def test_a_build_ends_when_its_run_is_killed(project):
     os.mkfifo("alive")
-    code = "from planc_runtime.engine.startup.build_process import run_build\n"
+    code = "from planc_runtime.engine.builds.build_process import run_build\n"
     code += "run_build(['sh', '-c', 'sleep 1000 >alive & wait'], '.', {})"
     with subprocess.Popen([sys.executable, "-c", code]) as run, open("alive") as pipe:
         run.kill()

@@ -12,9 +12,9 @@ from planc.cli.main import main
 from planc.mutate.controls.campaign import run_campaign
 from planc.mutate.controls.results import Results
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.run import run_scenario
 from planc_runtime.mutate.wiring import control_strategy
 from planc_vocabulary.controls.argument_parser import SURVEY
+from support.unforked import run_scenario
 
 
 def create_project(folder: Path) -> Path:

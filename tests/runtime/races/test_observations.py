@@ -6,8 +6,8 @@ from unittest.mock import AsyncMock, MagicMock, Mock
 
 import pytest
 
+from planc_runtime.engine.mocks.server import MockServer
 from planc_runtime.engine.options import Options
-from planc_runtime.engine.startup.mock_server import MockServer
 from planc_runtime.plan.declarations.requests import Query
 from planc_runtime.plan.expressions.compound_expr import Text
 from planc_runtime.plan.expressions.expr import var

@@ -10,8 +10,8 @@ from unittest.mock import Mock
 import pytest
 from dotenv import dotenv_values
 
-from planc_runtime.engine.startup.env_file_search import env_files
-from planc_runtime.engine.startup.private_env_files import private_values
+from planc_runtime.engine.secrets.env_file_search import env_files
+from planc_runtime.engine.secrets.private_env_files import private_values
 from planc_runtime.errors import CannotRun
 from planc_runtime.results.redaction import Redactor
 

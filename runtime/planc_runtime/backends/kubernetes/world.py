@@ -14,9 +14,9 @@ from planc_runtime.backends.kubernetes.api_thread import ApiThread, Connect
 from planc_runtime.backends.kubernetes.commands import PodCommands, RunnerCommand
 from planc_runtime.backends.kubernetes.container_observer import ContainerObserver
 from planc_runtime.backends.kubernetes.deployer import Deployer
-from planc_runtime.backends.kubernetes.disruptions import Disruptions
 from planc_runtime.backends.kubernetes.event_log import write_event_log
 from planc_runtime.backends.kubernetes.faults import PodFaults
+from planc_runtime.backends.kubernetes.faults.disruptions import Disruptions
 from planc_runtime.backends.kubernetes.image_nodes.factory import ImageNodes
 from planc_runtime.backends.kubernetes.image_nodes.node import ImageNode
 from planc_runtime.backends.kubernetes.mock_host import MockHost

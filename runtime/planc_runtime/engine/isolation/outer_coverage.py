@@ -6,7 +6,7 @@ cannot write the session's data file, which is outside its private files.
 
 import sys
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import contextmanager
 
 lazy from coverage import Coverage, CoverageData
 
@@ -31,10 +31,14 @@ def reporting_to_session() -> Iterator[None]:
         collector.flush_data()
         if data.measured_files():
             in_parent(_add, data.dumps())
+        data.close(force=True)
 
 
 def _add(dumped: bytes) -> None:
-    with closing(CoverageData(no_disk=True)) as data:
+    data = CoverageData(no_disk=True)
+    try:
         data.loads(dumped)
         if (measurement := Coverage.current()) is not None:
             measurement.get_data().update(data)
+    finally:
+        data.close(force=True)

@@ -1,1 +1,1 @@
-"""Start-up of a scenario's backend, mock servers and clusters."""
+"""Start-up of a scenario's backend and clusters."""

@@ -6,11 +6,11 @@ from pathlib import Path
 
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_runtime.code_coverage.source_tree import SourceTree
+from planc_runtime.engine.builds.command_files import class_locations, named_files, working_folder
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import hidden_programs, runs_from_image
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.command_files import class_locations, named_files, working_folder
 from planc_runtime.engine.startup.stale_programs import libraries_of, newer_source
 from planc_runtime.engine.startup.stale_programs.files import closure, name_in
 from planc_runtime.engine.startup.start_advice import start_advice

@@ -8,10 +8,10 @@ from pathlib import Path
 
 from planc_host.program_lookup import find_module, on_path
 from planc_host.project_environment import search_path
+from planc_runtime.engine.builds.command_files import PACKAGE_MANAGERS, words_in
 from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.command_files import PACKAGE_MANAGERS, words_in
 from planc_runtime.interfaces.node import Launch
 
 _PROJECT_FILES = {

@@ -24,7 +24,7 @@ from planc_runtime.engine.wiring.statements import build_statements
 from planc_runtime.interfaces.backend import World
 from planc_runtime.results.summary import ScenarioSummary
 lazy from planc_runtime.engine.evidence.replica_survey import ReplicaSurvey
-lazy from planc_runtime.engine.startup.mock_server import MockServers
+lazy from planc_runtime.engine.mocks.server import MockServers
 lazy from planc_runtime.engine.watches.crash_loops import CrashLoops
 
 

@@ -1,4 +1,4 @@
-"""The runner's side of process faults and link faults in pods.
+"""The runner's side of the faults in pods: of processes, of links, and through the API.
 
 The compiler lists the nodes that each kind of fault can reach in the scenario's `fault_targets`,
 and their pods get agents in advance. Any other pod gets its agent with its first fault.

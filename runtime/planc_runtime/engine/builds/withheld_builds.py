@@ -9,8 +9,8 @@ from typing import NamedTuple
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_host.output_folders import repository_of
 from planc_host.platform_support import LINUX, host_system
+from planc_runtime.engine.builds.build_watch import key_of, place_of
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.build_watch import key_of, place_of
 from planc_runtime.errors import BuildFailed, OldOutputUsed
 from planc_runtime.plan.declarations.entities import Client
 from planc_runtime.plan.modules.library_loader import declared

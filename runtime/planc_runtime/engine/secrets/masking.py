@@ -11,8 +11,8 @@ from planc_host.private_folders import parent_of_private_folders
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.issued_tokens import tokens_in_log
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.env_file_search import env_files
-from planc_runtime.engine.startup.private_env_files import private_values
+from planc_runtime.engine.secrets.env_file_search import env_files
+from planc_runtime.engine.secrets.private_env_files import private_values
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.masked_files import FolderRedactor, computed_numbers_in

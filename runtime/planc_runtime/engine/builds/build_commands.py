@@ -12,21 +12,21 @@ from planc_host.atomic_files import write_atomically
 from planc_host.output_folders import BUILD_RECORDS
 from planc_host.program_lookup import for_project
 from planc_host.system_calls import locks
-from planc_runtime.engine.nodes.program_lookup import check_installable_needs, program_of
-from planc_runtime.engine.nodes.template_rendering import commands_in, render_argv
-from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.build_history import Build, BuildHistory
-from planc_runtime.engine.startup.build_process import BuildResult, run_build
-from planc_runtime.engine.startup.build_watch import BuildWatch, digest_of, key_of, place_of
-from planc_runtime.engine.startup.command_files import named_files, words_in
-from planc_runtime.engine.startup.sandboxed_build import build_in_sandbox
-from planc_runtime.engine.startup.withheld_builds import (
+from planc_runtime.engine.builds.build_history import Build, BuildHistory
+from planc_runtime.engine.builds.build_process import BuildResult, run_build
+from planc_runtime.engine.builds.build_watch import BuildWatch, digest_of, key_of, place_of
+from planc_runtime.engine.builds.command_files import named_files, words_in
+from planc_runtime.engine.builds.sandboxed_build import build_in_sandbox
+from planc_runtime.engine.builds.withheld_builds import (
     Stores,
     forbidding_old_files,
     has_expired,
     stores_of,
     withheld_files,
 )
+from planc_runtime.engine.nodes.program_lookup import check_installable_needs, program_of
+from planc_runtime.engine.nodes.template_rendering import commands_in, render_argv
+from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import BuildFailed
 from planc_runtime.interfaces.node import Launch
 from planc_runtime.plan.declarations.entities import Service

@@ -16,11 +16,11 @@ from planc_runtime.backend_support.sandbox_request import (
     find_gaps,
 )
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine.builds.build_process import BuildResult, run_build
+from planc_runtime.engine.builds.withheld_builds import Stores
 from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.build_process import BuildResult, run_build
-from planc_runtime.engine.startup.env_file_reader import variables_from_files
-from planc_runtime.engine.startup.withheld_builds import Stores
+from planc_runtime.engine.secrets.env_file_reader import variables_from_files
 from planc_runtime.errors import PlancError
 from planc_runtime.plan.declarations.entities import Service
 from planc_runtime.plan.values.scope import Scope

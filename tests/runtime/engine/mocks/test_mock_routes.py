@@ -5,7 +5,7 @@ import runpy
 import pytest
 
 from planc.cli.main import main
-from planc_runtime.engine.startup.mock_server import matched
+from planc_runtime.engine.mocks.server import matched
 
 
 @pytest.mark.parametrize(

@@ -16,6 +16,14 @@ from typing import Any
 import h11
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
+from planc_runtime.engine.mocks.connection import (
+    InvalidResponse,
+    MockConnection,
+    RequestTooLarge,
+    Response,
+)
+from planc_runtime.engine.mocks.forwarding import Forwarder, NotForwarded
+from planc_runtime.engine.mocks.listener import MockListener
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.picklable_snapshots import MockSnapshot
 from planc_runtime.engine.nodes.template_rendering import (
@@ -26,14 +34,6 @@ from planc_runtime.engine.nodes.template_rendering import (
 )
 from planc_runtime.engine.nodes.topology import Topology, mock_host
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.mock_connection import (
-    InvalidResponse,
-    MockConnection,
-    RequestTooLarge,
-    Response,
-)
-from planc_runtime.engine.startup.mock_forwarding import Forwarder, NotForwarded
-from planc_runtime.engine.startup.mock_listener import MockListener
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import CannotRun

@@ -10,9 +10,9 @@ from dataclasses import dataclass, field
 
 import h11
 
+from planc_runtime.engine.mocks.connection import MockConnection, target_of
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.startup.mock_connection import MockConnection, target_of
 from planc_runtime.plan.declarations.entities import Forwarding
 from planc_runtime.plan.functions.builtin_functions import host_and_port, uses_tls
 from planc_vocabulary.port_selection import having_port

@@ -10,7 +10,7 @@ from http.client import HTTPConnection
 
 import pytest
 
-from planc_runtime.engine.startup.mock_connection import MockConnection, RequestTooLarge, Response
+from planc_runtime.engine.mocks.connection import MockConnection, RequestTooLarge, Response
 from planc_vocabulary.limits import REPLY_SIZE
 
 
@@ -58,7 +58,7 @@ def test_some_responses_have_no_body(first):
 
 def test_a_request_above_the_reply_limit_is_refused(monkeypatch):
     small = dataclasses.replace(REPLY_SIZE, most=100)
-    monkeypatch.setattr("planc_runtime.engine.startup.mock_connection.REPLY_SIZE", small)
+    monkeypatch.setattr("planc_runtime.engine.mocks.connection.REPLY_SIZE", small)
 
     def posting(size):
         return sending(b"POST /200 HTTP/1.1\r\nContent-Length: %d\r\n\r\n" % size + b"x" * size)

@@ -1,0 +1,1 @@
+"""The build commands of services, and the outputs that they leave."""

@@ -1,0 +1,1 @@
+"""The mock servers of a scenario, which answer as its plan declares."""
