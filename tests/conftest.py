@@ -119,6 +119,13 @@ def pytest_collection_finish() -> None:
     sys.dont_write_bytecode = True
 
 
+@pytest.fixture(autouse=True)
+def without_earlier_logins() -> None:
+    """The token of a login outlasts its scenario, and that of a test may be any word."""
+    if module := sys.modules.get("planc_runtime.results.known_secrets"):
+        module.SECRETS.logins.clear()
+
+
 @pytest.fixture(scope="session", autouse=True)
 def processes_of_tests(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     """Speed up child processes: they load fewer plug-ins. Keep their secrets out of the home."""
