@@ -33,7 +33,7 @@ def as_user(user, folder, **variables):
     """Give a folder to a user, and return the settings of a process whose home is in it."""
     env = {name: value for name, value in os.environ.items() if not name.startswith("XDG_")}
     env |= {"HOME": str(folder / "home"), "TMPDIR": str(folder), **variables}
-    _copy_parser(folder / "home")
+    copy_parser(folder / "home")
     if user is None:
         return {"env": env, "text": True}
     for path in (folder, *folder.rglob("*")):
@@ -41,7 +41,7 @@ def as_user(user, folder, **variables):
     return {"env": env, "text": True, "user": user, "group": user, "extra_groups": []}
 
 
-def _copy_parser(home):
+def copy_parser(home):
     """Spare planc the seconds that it needs to build its parser in a new home."""
     if (saved := parser_cache.cache_path()) and saved.exists():
         cache = home / ".cache/planc/parser"

@@ -11,6 +11,8 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 
+from tests.support.sandboxes import copy_parser
+
 USER, SECOND_GROUP = 54322, 54323
 """Ids that no account of the host needs to have."""
 PROBES = Path(__file__).with_name("probes")
@@ -37,6 +39,7 @@ class Host:
         (self.project / "planc.yaml").touch()
         shutil.copytree(PROBES, self.project / "plans", dirs_exist_ok=True)
         (self.project / "plans/places.json").write_text(json.dumps(self.places, default=str))
+        copy_parser(self.home)
         for each in (top, temporary):
             _give(each, user, user, 0o755)
 

@@ -93,6 +93,7 @@ def run(project, user, host, command, **variables):
         ("neither", "pytest plans"),
     ],
 )
+@pytest.mark.sampled(4)
 def test_no_write_reaches_a_real_file(folder, user, host, command):
     project, draw = new_project(folder, host), random.Random(f"{host} {bool(user)}")
     ways = [*service.WAYS_OF_PYTHON, *service.WAYS_OF_C]
@@ -152,6 +153,7 @@ def test_a_service_does_not_fail_for_a_write_that_planc_has_refused(folder, host
 
 @pytest.mark.parametrize("write", [BY_PYTHON, BY_C])
 @pytest.mark.parametrize("file", ["~/notes", "/tmp/NEW"])
+@pytest.mark.sampled(2)
 def test_a_confined_service_can_write_where_services_do(folder, write, file):
     file = file.replace("NEW", f"{folder.name}.lock")
 

@@ -15,6 +15,7 @@ import socket
 import sys
 from typing import NoReturn
 
+from planc_host.confinement import Confinement
 from planc_host.lazy_imports import load_lazy_imports
 from planc_host.network_mode_variable import LOOPBACK, REDIRECT
 from planc_runtime.linux.host_faults import feature_probe
@@ -123,6 +124,8 @@ class Supervisor:
             self._selector.unregister(server.channel)
 
     def _start(self, message: Message) -> None:
+        if message.get("confinement"):
+            self._claims.add(Confinement(*message["confinement"]).claims)
         try:
             parent_socket, child_socket = socket.socketpair()
             pid = os.fork()
