@@ -42,4 +42,4 @@ def test_the_removal_of_many_files_follows_no_link(tmp_path, link):
     remove_data(folder)
 
     assert len(list(kept.iterdir())) == 100
-    assert (folder / "data").exists() == (link == "data")
+    assert not os.path.lexists(folder / "data")
