@@ -174,7 +174,8 @@ def test_a_command_without_a_sandbox_gets_a_warning_and_can_miss_the_proxy(taken
     lines = []
     with pytest.raises(UsageError, match=r"sent no request.* is taken") as raised:
         recorded("true", taken.getsockname()[1], lines.append)
-    assert "runs without a sandbox (that needs Linux), so it can change files outside" in lines[0]
+    assert "runs without a sandbox (that needs Linux), so it can" in lines[0]
+    assert "reach your own databases" in lines[0]
     assert "PLANC_URL" in raised.value.help
 
 

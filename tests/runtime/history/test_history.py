@@ -60,6 +60,10 @@ def test_what_is_written_is_read_back(
     path = tmp_path_factory.mktemp("history") / "history.jsonl"
     History(operations).write_jsonl(path)
     read = History.read_jsonl(path)
+    # The file states the class of an error even where the operation only implies it.
+    assert [each.reply_class for each in read] == [each.reply_class for each in operations]
+    for each in read:
+        each.error_class = None
     assert read.operations == operations
     before = path.read_bytes()
     read.write_jsonl(path)
