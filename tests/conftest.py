@@ -120,10 +120,12 @@ def pytest_collection_finish() -> None:
 
 
 @pytest.fixture(autouse=True)
-def without_earlier_logins() -> None:
-    """The token of a login outlasts its scenario, and that of a test may be any word."""
-    if module := sys.modules.get("planc_runtime.results.known_secrets"):
+def without_earlier_secrets() -> None:
+    """The secrets of a scenario outlast it, and those of a test may be any word."""
+    module = sys.modules.get("planc_runtime.results.known_secrets")
+    if module and (module.SECRETS.logins or module.SECRETS.of_scenario):
         module.SECRETS.logins.clear()
+        module.SECRETS.begin_scenario(())
 
 
 @pytest.fixture(scope="session", autouse=True)
