@@ -37,9 +37,10 @@ scenario "somebody stops it" {
 """
 STOPPING = """
 import os, signal
+from planc_host.forked_call import in_parent
 
 def stop():
-    os.kill(os.{who}(), signal.{signal})
+    in_parent(os.kill, in_parent(os.{who}), signal.{signal})
     signal.pause()
 """
 
@@ -268,10 +269,10 @@ def test_a_stopped_run_counts_the_failures_that_it_has_found(project: Path) -> N
 def test_when_planc_is_killed_its_run_ends(project: Path) -> None:
     add(project, STOPPED.replace("wait 10ms", 'python "stopping:wait"()'))
     (project / "plans/stopping.py").write_text(
-        "import os, signal\n\n"
+        "import os, pathlib, signal\nfrom planc_host.forked_call import in_parent\n\n"
         "def stop():\n"
-        "    open('pid', 'w').write(str(os.getpid()))\n"
-        "    os.kill(os.getppid(), signal.SIGKILL)\n\n"
+        "    in_parent(pathlib.Path('pid').write_text, str(in_parent(os.getpid)))\n"
+        "    in_parent(os.kill, in_parent(os.getppid), signal.SIGKILL)\n\n"
         # The kernel's own signal for the closed pipe may end a pause before the interrupt does.
         "def wait():\n    while True:\n        signal.pause()\n"
     )

@@ -24,7 +24,7 @@ WRITTEN = {
 }
 """The kinds of results that a line of the plan causes."""
 OF_SETUP = {
-    *("OLD_OUTPUT", "FAULT_UNSUPPORTED", "NOT_REPRODUCED"),
+    *("OLD_OUTPUT", "FAULT_UNSUPPORTED", "NOT_REPRODUCED", "HINDERED"),
     *("BUILD_FAILED", "PYTEST_ERROR", "UNKNOWN"),
 }
 """The kinds that say that a scenario could not be run."""

@@ -65,7 +65,7 @@ class ProjectChecker:
         for each in Diagnostics([*advise(analyzer, project.problems.all()), *linted]):
             found.setdefault(each.span.path, []).append(each)
         self._parsed_files = parsed
-        sources = {path: each[0] for path, each in parsed.items() if found[path]}
+        sources = {path: each[0] for path, each in parsed.items() if found.get(path)}
         for path in found.keys() - parsed.keys():
             sources[path] = load(Path(self.root, path), Path(self.root))
         return CheckResult(found, sources)
