@@ -22,10 +22,13 @@ import os
 import signal
 import time
 
+from planc_host.forked_call import in_parent
+
 
 def note(line):
-    with open(os.environ["NOTES"], "a") as notes:
-        print(line, file=notes)
+    # The simulation's own writes are discarded.
+    code = "with open(path, 'a') as notes: print(line, file=notes)"
+    in_parent(exec, code, {"path": os.environ["NOTES"], "line": line})
 
 
 def visit(name):
@@ -34,7 +37,7 @@ def visit(name):
     if event.startswith("SIG"):
         os.kill(int(os.environ["PLANC"]), getattr(signal, event))
         if event == "SIGKILL":
-            os.kill(os.getpid(), signal.SIGKILL)
+            in_parent(os.kill, in_parent(os.getpid), signal.SIGKILL)
         time.sleep(120)
     return event == "pass"
 """
