@@ -14,10 +14,13 @@ pytestmark = pytest.mark.process
 REASON = "ticket 7 is open"
 HEAD = 'plan "Bugs"\nlet one = 1\nscenario "fine" {\n  covers sums\n  expect one == 1\n}\n'
 CODE = """
-runs = []
+from pathlib import Path
+from planc_host.forked_call import in_parent
 def first_only():
-    runs.append(1)
-    return len(runs) > 1
+    mark = Path(__file__).with_name("seen")
+    is_later = in_parent(mark.exists)
+    in_parent(mark.touch)
+    return is_later
 """
 
 

@@ -104,12 +104,15 @@ SCENARIOS = {
     "BUG; wait until not n1.running within 1s": "xfailed",
 }
 CODE = """
+from pathlib import Path
+from planc_host.forked_call import in_parent
 def fails():
     assert 1 == 2
-seen = []
 def is_later(name):
-    seen.append(name)
-    return seen.count(name) > 1
+    mark = Path(__file__).with_name(f"seen-{name}")
+    was_seen = in_parent(mark.exists)
+    in_parent(mark.touch)
+    return was_seen
 def is_broken():
     return undefined_name
 """
