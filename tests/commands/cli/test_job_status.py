@@ -12,6 +12,7 @@ from random import Random
 import pytest
 
 from planc.cli.main import main
+from planc_host.atomic_files import write_atomically
 from planc_host.report_dir_lock import ReportDir
 from planc_runtime.results.report_outputs import MUTATE, replacing_outputs
 
@@ -145,7 +146,7 @@ def test_a_mutation_run_that_is_cut_off_leaves_no_earlier_matrix(tmp_path, monke
     monkeypatch.chdir(tmp_path / "demo")
     with replacing_outputs(Path("reports"), [MUTATE]):
         Path("reports/mutate").mkdir()
-        Path("reports/mutate/junit.xml").write_text("<testsuites/>")
+        write_atomically(Path("reports/mutate/junit.xml"), "<testsuites/>")
     assert with_closed_output("mutate") == 2
     assert not Path("reports/mutate/junit.xml").exists()
 
