@@ -15,6 +15,9 @@ from planc_host.private_home import PrivateHome
 from planc_host.project_copy import ProjectCopy
 from planc_host.shared_temporary_folders import Claims
 
+KERNEL_FOLDERS = ("/dev", "/proc")
+"""A confined program may write below these, as to /dev/null."""
+
 
 class Confinement(NamedTuple):
     """No path has links."""

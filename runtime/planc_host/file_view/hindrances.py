@@ -18,14 +18,15 @@ class Interruption(IntEnum):
     SEEN = 2
 
 
-_MOST = 3
+MOST = 3
 """One decides the verdict, and a load would add another with each request."""
+NO_VIEW = "this host gives planc no private view of the files"
 _met: dict[str, None] = {}
 _files: list[str] = []
 
 
 def note(clause: str) -> None:
-    if len(_met) < _MOST:
+    if len(_met) < MOST:
         _met[clause] = None
 
 

@@ -13,6 +13,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from planc_host.confinement import KERNEL_FOLDERS, Confinement
 from planc_host.file_view import hindrances
 from planc_host.forked_call import in_parent
 from planc_host.output_folders import is_cache_folder
@@ -23,12 +24,10 @@ from planc_runtime.engine.isolation.early_ends import BeginAgain
 from planc_runtime.engine.isolation.project_imports import import_from
 from planc_runtime.engine.isolation.write_guard import guard_writes
 from planc_runtime.interfaces.backend import Settings
-lazy from planc_host.confinement import Confinement
 lazy from planc_host.system_calls import landlock
 lazy from planc_runtime.linux.confinement import policy
 lazy from planc_runtime.linux.confinement.fork_watch import ForkWatch
 
-_OF_KERNEL = ("/dev", "/proc")
 _exit = partial(os._exit)
 """The simulator replaces the references to `os._exit` itself."""
 _needing_guard: set[Path] = set()
@@ -63,7 +62,7 @@ class _ConfinedCopy:
         _move_into(self._copy, self._confinement.home)
         is_watched = self._watch is not None and self._watch.enter()
         policy.restrict(self._confinement, is_watched=is_watched)
-        writable = (*self._confinement.writable, *_OF_KERNEL)
+        writable = (*self._confinement.writable, *KERNEL_FOLDERS)
         if self._watch is None:
             guard_writes(writable, self._ask_for_guard)
             unseen_code.call_before_any(self._ask_for_guard, self._is_harmless)
@@ -94,7 +93,7 @@ class _PlainCopy:
 
     def enter(self) -> Settings:
         _move_into(self._copy, self._home)
-        guard_writes((os.path.realpath(self._settings.directory), *_OF_KERNEL), _note_refusal)
+        guard_writes((os.path.realpath(self._settings.directory), *KERNEL_FOLDERS), _note_refusal)
         return replace(self._settings, project=self._copy.root)
 
     def close(self) -> None:
@@ -114,7 +113,7 @@ def _note_need(project: Path) -> None:
 
 def _note_refusal(place: str) -> None:
     hindrances.note(
-        f"this host gives planc no private view of the files, so it refused a change of {place}; "
+        f"{hindrances.NO_VIEW}, so it refused a change of {place}; "
         "write below the project, HOME or TMPDIR"
     )
 

@@ -6,13 +6,12 @@ import stat
 from collections.abc import Mapping
 from contextlib import suppress
 
-from planc_host.confinement import Confinement
+from planc_host.confinement import KERNEL_FOLDERS, Confinement
 from planc_host.path_containment import is_below
 from planc_host.shared_temporary_folders import entry_above, shared_folders
 from planc_host.system_calls import landlock
 from planc_runtime.linux.confinement.file_changes import Effect
 
-_OF_KERNEL = ("/dev", "/proc")
 _OPTIONAL_FILES = re.compile(r"/(__pycache__|hsperfdata_[^/]+)(/|$)")
 """Each start of Python or of the JVM may try to write these, and goes on alike without them."""
 _NEEDS_FILE = (Effect.WRITE, Effect.REMOVE, Effect.ATTRIBUTES)
@@ -22,7 +21,7 @@ def restrict(confinement: Confinement, *, is_watched: bool) -> None:
     """Confine this process and its descendants, if the kernel has Landlock. Raises OSError."""
     if landlock.is_available():
         shared = shared_folders() if is_watched else ()
-        landlock.restrict_writes((*confinement.writable, *_OF_KERNEL, *shared))
+        landlock.restrict_writes((*confinement.writable, *KERNEL_FOLDERS, *shared))
 
 
 class WritePolicy:
@@ -37,7 +36,7 @@ class WritePolicy:
         if self._confinement.is_writable(path) or _is_bound_to_fail(effect, path):
             return True
         if (entry := entry_above(path)) is None:
-            return any(is_below(path, each) for each in _OF_KERNEL)
+            return any(is_below(path, each) for each in KERNEL_FOLDERS)
         if not os.path.lexists(entry):
             with suppress(OSError):
                 self._claims.add(entry)

@@ -8,6 +8,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from planc_host.confinement import Confinement
+from planc_host.file_view.hindrances import NO_VIEW
 from planc_runtime.linux.confinement.file_changes import FileChange, file_changes
 from planc_runtime.linux.confinement.interruptions import InterruptionWatch
 from planc_runtime.linux.confinement.policy import WritePolicy
@@ -17,8 +18,7 @@ from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
 
-_CAUSE = "this host gives planc no private view of the files"
-UNWATCHED = f"{_CAUSE}, and does not let it see whether the kernel has refused a write to yours"
+UNWATCHED = f"{NO_VIEW}, and does not let it see whether the kernel has refused a write to yours"
 _OWN_PROCESS = re.compile(r"^/proc/(?:self|thread-self)(?=/)|^/dev(?=/fd/)")
 _STREAMS = ("/dev/stdout", "/dev/stderr")
 _MOST_REPORTS = 10
@@ -50,7 +50,7 @@ class WriteGuard:
     def _screen(self, call: Call) -> None:
         if program := self._interruptions.interrupted_program(call):
             self._note(
-                f"{_CAUSE}, and a signal has interrupted a call of {program} while planc checked "
+                f"{NO_VIEW}, and a signal has interrupted a call of {program} while planc checked "
                 "it; install the handler with SA_RESTART"
             )
         if (name := self._names.get(call.number)) is None:
@@ -79,7 +79,7 @@ class WriteGuard:
                 continue
             if not self._policy.allows(each.effect, path):
                 if not self._policy.is_optional(path):
-                    self._note(f"{_CAUSE}, so it refused a change of {path}; {self._advice(path)}")
+                    self._note(f"{NO_VIEW}, so it refused a change of {path}; {self._advice(path)}")
                 return False
             if name in ("unlink", "unlinkat", "rmdir"):
                 self._policy.note_removal(path, is_folder=_removes_folder(name, call))

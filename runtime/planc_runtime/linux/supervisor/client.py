@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 import planc_vocabulary
+from planc_host.file_view import hindrances
 from planc_host.file_view.hindrances import Interruption
 from planc_host.system_calls.resources import original_descriptor_limit
 from planc_runtime.errors import CannotRun
@@ -31,8 +32,6 @@ _ROOT = Path(__file__).resolve().parents[3]
 _VOCABULARY_ROOT = Path(planc_vocabulary.__file__).resolve().parents[1]
 
 _SUPERVISOR_GONE = "its supervisor process was terminated externally"
-_MOST_HINDRANCES = 3
-"""One decides the verdict, and a load would add another with each request."""
 
 _START = (
     "import sys; sys.path.insert(0, sys.argv.pop(1)); sys.path.append(sys.argv.pop(1));"
@@ -309,7 +308,7 @@ class SupervisorClient:
             case "started":
                 incarnation.started.set_result(Started(message["pid"], message["node_supervisor"]))
             case "hindered":
-                if len(self.hindrances) < _MOST_HINDRANCES:
+                if len(self.hindrances) < hindrances.MOST:
                     self.hindrances[message["text"]] = None
             case "interruptible":
                 self.interruption = max(self.interruption, Interruption(message["interruption"]))
