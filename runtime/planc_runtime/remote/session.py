@@ -35,6 +35,9 @@ class Redaction(Protocol):
 
     def progress_line(self, line: str) -> str: ...
 
+    def rename_below(self, scenario: Path) -> None:
+        """Mask the names of the files in the folder of a scenario that has ended."""
+
     def copy(self, source: Path, folder: Path) -> Path | None:
         """Return the file to send, which may be a copy in a new folder, or None."""
 
@@ -49,6 +52,8 @@ class NoRedaction:
 
     def progress_line(self, line: str) -> str:
         return line.rstrip("\n")
+
+    def rename_below(self, scenario: Path) -> None: ...
 
     def copy(self, source: Path, folder: Path) -> Path | None:
         return source
@@ -136,6 +141,9 @@ class RunnerSession:
         await status
         if self.relay is not None:
             await self.relay.close()
+        # The session may have ended without reporting some of these.
+        for scenario in sorted(self._reports.glob("**/scenarios/*/")):
+            await asyncio.to_thread(self._secrets.rename_below, scenario)
         await self._send_files(self._reports.rglob("*"))
         for path in (self._root / protocol.BASELINES).glob("*.json"):
             await self._send_file(path, f"{protocol.PROJECT}/{protocol.BASELINES}/{path.name}")
@@ -154,7 +162,9 @@ class RunnerSession:
                 # If the runner is lost, this summary reports the scenario as interrupted.
                 await self._send_files(self._reports.glob("**/scenarios/*/summary.json"))
             case messages.ScenarioResult() if message.folder:
-                await self._send_files((self._reports / message.folder).rglob("*"))
+                scenario = self._reports / message.folder
+                await asyncio.to_thread(self._secrets.rename_below, scenario)
+                await self._send_files(scenario.rglob("*"))
         line = self._secrets.progress_line(line)
         await self._send(protocol.encode("progress", session=self.number, line=line))
 

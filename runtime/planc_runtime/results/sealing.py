@@ -54,6 +54,13 @@ def make_portable(folder: Path) -> None:
     _repaired(folder).write_changes()
 
 
+def mask_names(folder: Path, redactor: Redactor) -> None:
+    """Take secrets that the scenario did not know out of the names below its folder."""
+    repair = _Repair(folder)
+    repair.names(redactor)
+    repair.write_changes()
+
+
 def _repaired(folder: Path) -> _Repair:
     repair = _Repair(folder)
     with suppress(OSError):

@@ -1,9 +1,12 @@
 """Tests of what enters and leaves the runner pod: the project, results and Secret values."""
 
+import asyncio
 import base64
 import gzip
 import json
 import os
+import string
+from random import Random
 
 import pytest
 
@@ -14,7 +17,9 @@ from planc.execution.remote.runner_image.builder import _write as _write_image
 from planc.execution.runner.request import RunRequest
 from planc.project.project import Project
 from planc_runtime.kubernetes_api.runner.secret_filter import SecretFilter
-from planc_runtime.remote.protocol import Message
+from planc_runtime.remote.protocol import Message, receive
+from planc_runtime.remote.session import RunnerSession
+from planc_runtime.results import progress_messages
 
 PASSWORD = 's3cr"et/pa55'
 KEY = "-----BEGIN KEY-----\nMIIEvQIBADANBgkqhkiG9w0B\nAQEFAASCBKcwggSjAgEAAoIB\n"
@@ -62,6 +67,52 @@ def test_a_secret_that_names_the_plan_leaves_the_results_readable(copy):
     assert json.loads(copy.secrets.progress_line(json.dumps(record))) == expected
     for name in ("files/summary.json", "files/run.json"):
         assert b"postgres" not in copy(name, json.dumps(record).encode())
+
+
+REPORTING = """
+import json, sys
+with open(json.load(open("request.json"))["progress"], "w") as progress:
+    progress.write(sys.argv[1])
+"""
+
+
+@pytest.mark.process
+@pytest.mark.parametrize("is_reported", [True, False])
+@pytest.mark.parametrize("seed", range(3))
+def test_no_secret_leaves_the_pod_in_the_name_of_a_file(tmp_path, seed, is_reported):
+    draw, scenario = Random(seed), tmp_path / "reports/p/scenarios/t"
+    values = ["".join(draw.choices(string.ascii_letters, k=draw.randint(8, 40))) for _ in range(9)]
+    for number, value in enumerate(values):
+        name = draw.choice(["data/n1/sess_{}", "files/{}.txt", "data/n2/{}/rows"]).format(value)
+        (scenario / name).parent.mkdir(parents=True, exist_ok=True)
+        (scenario / name).write_text(f"content {number}")
+    secrets, sent = SecretFilter(), []
+    secrets.add(values)
+    result = progress_messages.ScenarioResult("p::t", folder="p/scenarios/t")
+    line = progress_messages.encode(result) if is_reported else ""
+    fields = {
+        "session": 1,
+        "root": tmp_path,
+        "reports": tmp_path / "reports",
+        "request": {},
+        "request_file": tmp_path / "request.json",
+        "arguments": ["-c", REPORTING, line],
+        "environment": {},
+        "exchanged": [],
+    }
+
+    async def send(message):
+        reader = asyncio.StreamReader()
+        reader.feed_data(message)
+        sent.append(await receive(reader))
+
+    async def run():
+        return await RunnerSession(tmp_path, fields, secrets, send).start()
+
+    assert asyncio.run(run()) == 0
+    everything = repr([(each.fields, each.payload) for each in sent])
+    assert [each for each in values if each in everything] == []
+    assert [everything.count(f"content {each}") for each in range(9)] == [1] * 9
 
 
 def test_the_pod_can_write_only_results(tmp_path):

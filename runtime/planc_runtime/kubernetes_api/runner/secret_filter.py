@@ -14,6 +14,7 @@ from planc_runtime.kubernetes_api.resources import SECRETS
 from planc_runtime.results.masked_files import USERS_FOLDERS, FolderRedactor
 from planc_runtime.results.own_records import RecordRedactor
 from planc_runtime.results.redaction import Redactor
+from planc_runtime.results.sealing import mask_names
 
 MIN_LENGTH = 4
 """A shorter value, such as `1` or `yes`, would mask ordinary data."""
@@ -60,6 +61,9 @@ class SecretFilter:
         except ValueError:
             return ""
         return json.dumps(self._record(fields))
+
+    def rename_below(self, scenario: Path) -> None:
+        mask_names(scenario, self._redactor)
 
     def copy(self, source: Path, folder: Path) -> Path | None:
         """Return a redacted copy of a file in a new folder, or None if it cannot be redacted."""
