@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from planc_runtime.clients.spec import ClientSpec, OperationSpec, Scope
-from planc_runtime.clients.status_classes import class_of_declared_failure
+from planc_runtime.clients.status_classes import class_of_declared_failure, class_of_status
 from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -49,6 +49,12 @@ _NEUTRAL_FIELDS: Mapping[str, Any] = {
     "details": "",
 }
 """The fields of a successful response that carries no information."""
+_UNASSIGNED = 499
+_ANY_ERROR: Mapping[str, Any] = {
+    **_NEUTRAL_FIELDS,
+    **dict.fromkeys(("status", "code", "exit"), _UNASSIGNED),
+}
+"""The fields of an error that carries no information, and that no plan names."""
 
 
 class DeclaredReply(Reply):
@@ -141,6 +147,8 @@ def build_reply(
             and fails(scope)
             and (outcome is not Outcome.UNKNOWN or _has_evidence(fails, scope, fields))
         ):
+            if outcome is not Outcome.OK and _holds_for(_ANY_ERROR, fails, scope, fields):
+                return _plain_failure(fields)
             return _declared_failure(fields)
         if outcome is not Outcome.OK:
             value = _receipt(operation, scope) if fields.get("status") == ACCEPTED else None
@@ -174,7 +182,17 @@ def _declared_failure(fields: dict[str, Any]) -> Reply:
     status = fields.get("status", "")
     found = class_of_declared_failure(status)
     error = DECLARED_FAILURE if found is ReplyClass.REJECTED else f"{status}, {DECLARED_FAILURE}"
-    return DeclaredReply(Outcome.FAIL, None, error, None, fields, found)
+    return DeclaredReply(Outcome.FAIL, None, error, None, fields, found, is_singled_out=True)
+
+
+def _plain_failure(fields: dict[str, Any]) -> Reply:
+    """Return the reply to an error under a condition that holds for any, such as `code != 200`.
+
+    Like `fail on`, that says only that the request had no effect, so the status decides the class.
+    """
+    status = fields.get("status")
+    found = ReplyClass.ERROR if status is None else class_of_status(status, Outcome.FAIL)
+    return DeclaredReply(Outcome.FAIL, None, _error_text(fields), None, fields, found)
 
 
 def _absent(operation: OperationSpec, outcome: Outcome, fields: dict[str, Any]) -> Reply | None:
@@ -225,8 +243,18 @@ def _has_evidence(
     condition: Callable[[Scope], bool], scope: Mapping[str, Any], fields: Mapping[str, Any]
 ) -> bool:
     """Return whether a condition holds because of a response's content, not its omissions."""
-    seen = (name for name in _NEUTRAL_FIELDS if name in fields and scope[name] is fields[name])
+    return not _holds_for(_NEUTRAL_FIELDS, condition, scope, fields)
+
+
+def _holds_for(
+    other: Mapping[str, Any],
+    condition: Callable[[Scope], bool],
+    scope: Mapping[str, Any],
+    fields: Mapping[str, Any],
+) -> bool:
+    """Return whether a condition holds with another response in place of the one in `fields`."""
+    seen = (name for name in other if name in fields and scope[name] is fields[name])
     try:
-        return not condition({**scope, **{name: _NEUTRAL_FIELDS[name] for name in seen}})
-    except KeyError, IndexError, TypeError, ValueError, LookupError:
-        return True
+        return bool(condition({**scope, **{name: other[name] for name in seen}}))
+    except LookupError, TypeError, ValueError:
+        return False

@@ -7,7 +7,7 @@ every protocol.
 from collections.abc import Set
 
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.interfaces.reply_class import BUSY_STATUSES, ReplyClass
 
 _HTTP_UNKNOWN = {
     202: ReplyClass.ACCEPTED,
@@ -23,16 +23,11 @@ _FAILED: dict[int | str, ReplyClass] = {
     **dict.fromkeys(
         (
             "UNAUTHENTICATED", "CANCELLED", "RESOURCE_EXHAUSTED", "INTERNAL", "UNIMPLEMENTED",
-            "UNAVAILABLE", "DEADLINE_EXCEEDED", "DATA_LOSS",
+            "UNAVAILABLE", "DEADLINE_EXCEEDED", "DATA_LOSS", "UNKNOWN",
         ),
         ReplyClass.ERROR,
     ),
 }  # fmt: skip
-_NEVER_SERVED: dict[int | str, ReplyClass] = {
-    **dict.fromkeys((429, 503, "RESOURCE_EXHAUSTED", "UNAVAILABLE"), ReplyClass.SHED),
-    **dict.fromkeys((401, 502, 504, "UNAUTHENTICATED", "DEADLINE_EXCEEDED"), ReplyClass.ERROR),
-}
-"""Statuses with which a service turns a request away without accessing its data."""
 
 _SQL_ABORTS = frozenset({"40001", "40P01", "1213"})
 _SQL_CONFLICTS = frozenset(
@@ -68,8 +63,11 @@ def class_of_status(status: int | str, outcome: Outcome) -> ReplyClass:
 
 
 def class_of_declared_failure(status: int | str) -> ReplyClass:
-    """Return the class of a response that matches `fails when`."""
-    return _NEVER_SERVED.get(status, ReplyClass.REJECTED)
+    """Return the class of a response that `fails when` singles out. An error stays an error."""
+    if status in BUSY_STATUSES:
+        return ReplyClass.SHED
+    is_error = _FAILED.get(status) is ReplyClass.ERROR
+    return ReplyClass.ERROR if is_error else ReplyClass.REJECTED
 
 
 def class_of_sql_error(names: Set[str], outcome: Outcome) -> ReplyClass:

@@ -128,6 +128,12 @@ def name_statuses(errors: Iterable[str | None]) -> str:
     return join_words([each for each in _STATUSES if each in beginnings], "or") or '"not found"'
 
 
+def absence_declaration(status: object) -> str:
+    """Return the line by which a client declares that a status of HTTP or gRPC means "absent"."""
+    word = str(status).partition(":")[0]
+    return f"absent on {word}" if word.isdigit() else 'absent when code == "NOT_FOUND"'
+
+
 class _Routes:
     """Tracks for each node whether the latest write that it answered got 404."""
 

@@ -37,6 +37,8 @@ class Reply:
     """The cluster of `node`. The fast path omits it on success, since a load knows its cluster."""
     latency: float = field(default=0.0, compare=False, repr=False)
     """The seconds that a scenario's call took. A load keeps its times in the history instead."""
+    is_singled_out: bool = field(default=False, compare=False, repr=False)
+    """True if `fails when` matches this response, but not just any error."""
 
     @property
     def call_fields(self) -> dict[str, Any]:

@@ -66,6 +66,7 @@ SUCCEEDED = frozenset({ReplyClass.OK, ReplyClass.ACCEPTED, ReplyClass.NOT_MODIFI
 DECLINED = frozenset({ReplyClass.REJECTED, ReplyClass.ABSENT})
 """The answers by which a healthy application says no."""
 SERVED = SUCCEEDED | DECLINED | {ReplyClass.REDIRECTED}
+"""The replies that show a working service, to every measure and every check of recovery."""
 REFUSED = DECLINED | {ReplyClass.NOT_FOUND, ReplyClass.DENIED, ReplyClass.ABORTED}
 """The service examined the request and refused it, whether or not that counts as served."""
 KEY_MISSING = frozenset({ReplyClass.NOT_FOUND, ReplyClass.NEVER_FOUND})

@@ -57,6 +57,7 @@ def test_the_verdict_and_its_reason(tmp_path, behaviour, body, verdict, words):
 
 ANSWERS = """answer(s) GET "/answer/{s}"
   refusing() GET "/answer/500" fails when code == 500
+  strict(s) GET "/answer/{s}" fails when code != 200
   within_flow(s) flow {
     call answer(s)
   }
@@ -78,6 +79,7 @@ ENDINGS = {
     "403 for an http step": (f'expect {URL}403" fails', *PASSED),
     "an expected 500": (f'expect {URL}500" has code == 500', *PASSED),
     "500 with `fails when`": ("expect call api.refusing() fails", *PASSED),
+    "500 with a `fails when` for any error": ("expect call api.strict(500) fails", *NOT_REJECTED),
     "507 with `fail on`": ("expect call api.answer(507) fails", *PASSED),
     "500 during a fault": ("crash n2\n expect call api.answer(500) on n1 fails", *PASSED),
     "500 long after a fault": (

@@ -19,11 +19,14 @@ from planc_runtime.clients.python import Conflict, PythonTransport, Refused
 from planc_runtime.clients.redis.transport import RedisTransport
 from planc_runtime.clients.sql.driver import _to_sql_error
 from planc_runtime.clients.sql.transport import SqlTransport, TransactionAborted
+from planc_runtime.engine.clients.answers import Answer, answer_of
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.jsonl import decode, encode
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import DECLARED_FAILURE, ReplyClass
+from planc_runtime.plan.declarations.entities import Client
+from planc_runtime.plan.declarations.entities import Operation as DeclaredOperation
 from support.web import client_spec
 
 KEY = planc.var("k")
@@ -47,13 +50,13 @@ def http(status: int, name: str = "cas", **conditions: Any) -> Reply:
     return reply
 
 
-def grpc(code: str, declared: bool = False) -> Reply:
-    operation = OperationSpec("cas", (), fails_when=has_code(code) if declared else None)
+def grpc(code: str, name: str = "cas", **conditions: Any) -> Reply:
+    operation = OperationSpec(name, (), **conditions)
     fields = {"code": code, "details": "some words"}
     return GrpcTransport(ClientSpec("c", "grpc", {}))._reply(operation, {}, fields, partial=False)
 
 
-@pytest.mark.parametrize(
+STATUSES = pytest.mark.parametrize(
     ("status", "code", "expected"),
     [
         (409, "ALREADY_EXISTS", ReplyClass.REJECTED),
@@ -64,16 +67,48 @@ def grpc(code: str, declared: bool = False) -> Reply:
         (403, "PERMISSION_DENIED", ReplyClass.DENIED),
         (401, "UNAUTHENTICATED", ReplyClass.ERROR),
         (429, "RESOURCE_EXHAUSTED", ReplyClass.ERROR),
+        (500, "INTERNAL", ReplyClass.ERROR),
+        (500, "UNKNOWN", ReplyClass.ERROR),
+        (507, "DATA_LOSS", ReplyClass.ERROR),
         (501, "UNIMPLEMENTED", ReplyClass.ERROR),
         (503, "UNAVAILABLE", ReplyClass.ERROR),
     ],
 )
+
+
+@STATUSES
 def test_http_and_grpc_agree(status: int, code: str, expected: ReplyClass) -> None:
     assert http(status).error_class is grpc(code).error_class is expected
     declared = http(status, fails_when=has_code(status))
-    assert declared.error_class is grpc(code, declared=True).error_class
-    turned_away = status in (401, 429, 503)
-    assert recorded(declared).served == was_refused(recorded(declared)) == (not turned_away)
+    assert declared.error_class is grpc(code, fails_when=has_code(code)).error_class
+    is_error = expected is ReplyClass.ERROR
+    assert recorded(declared).served == was_refused(recorded(declared)) == (not is_error)
+
+
+@STATUSES
+@pytest.mark.parametrize("name", ["read", "cas"])
+def test_a_condition_for_any_error_changes_no_class(
+    name: str, status: int, code: str, expected: ReplyClass
+) -> None:
+    replies = [
+        http(status, name),
+        http(status, name, fails_when=lambda fields: fields["code"] != 200),
+        http(status, name, fails_when=lambda fields: 400 <= fields["code"] < 500),
+        grpc(code, name),
+        grpc(code, name, fails_when=lambda fields: fields["code"] != "OK"),
+    ]
+
+    assert {each.reply_class for each in replies} == {expected}
+
+
+@pytest.mark.parametrize("found", [each for each in ReplyClass if each != ReplyClass.NOT_FOUND])
+def test_recovery_and_the_measures_agree_on_what_is_served(found: ReplyClass) -> None:
+    operations = {"cas": DeclaredOperation("cas", ("k", "old", "new"))}
+    operation = recorded(Reply(Outcome.FAIL, error="some words", error_class=found))
+
+    answer = answer_of(Client("kv", "http", operations=operations), "cas", found)
+
+    assert (answer is Answer.SERVED) == operation.served
 
 
 @pytest.mark.parametrize(

@@ -130,13 +130,13 @@ def test_only_rejections_fail_and_no_status_is_retried(port: int) -> None:
     assert last.value - first.value == 17
 
 
-def test_the_plan_overrides_outcomes_and_a_missing_key_is_a_value(port: int) -> None:
+def test_the_plan_overrides_outcomes_and_a_missing_key_is_not_found(port: int) -> None:
     read = operation("Probe.Act", "read")
     [absent] = call(port, read, {"code": 5})
     declared = {"fail_on": {"ABORTED", "NOT_FOUND"}, "unknown_on": {"OUT_OF_RANGE"}}
     replies = call(port, read, {"code": 5}, {"code": 10}, {"code": 11}, **declared)
 
-    assert (absent.outcome, absent.value) == (OK, None)
+    assert (absent.outcome, absent.reply_class) == (FAIL, "not_found")
     assert [each.outcome for each in replies] == [FAIL, FAIL, UNKNOWN]
     assert call(port, read, {"code": 11})[0].outcome is FAIL
     assert call(port, operation("Probe.Act", "dequeue"), {"code": 11})[0].outcome is UNKNOWN

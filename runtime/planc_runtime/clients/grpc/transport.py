@@ -30,11 +30,10 @@ from planc_runtime.clients.grpc.methods import (
     with_types_in,
 )
 from planc_runtime.clients.issued_tokens import note_tokens_in
-from planc_runtime.clients.outcome import absent_reply, build_reply
+from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, ProtocolRequest, Scope
 from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.errors import CannotRun
-from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -158,14 +157,11 @@ class GrpcTransport:
         rejections = READ_REJECTIONS if operation.verb in READ_ONLY else REJECTIONS
         rejected = code in spec.fail_on or (code in rejections and not declared and not partial)
         fields["status"] = code
-        if code == "NOT_FOUND" and rejected and not declared and operation.verb in READING_VERBS:
-            # As a failure, this read would hide a lost write from the checkers.
-            return absent_reply(operation, fields)
         outcome = Outcome.FAIL if rejected else Outcome.UNKNOWN
         reply = build_reply(operation, outcome, {**fields, **scope}, fields)
-        if reply.error_class is not None:
+        if reply.error_class not in (None, ReplyClass.NOT_FOUND):
             return reply  # A condition of the plan has matched.
-        reply.error_class = class_of_status(code, outcome)
+        reply.error_class = class_of_status(code, reply.outcome)
         if code == "ABORTED" and not declared and not partial:
             # This is the status for a conflict, although it does not promise a rollback.
             reply.error_class = ReplyClass.REJECTED

@@ -316,7 +316,7 @@ class HttpTransport:
         """Return the error of a 404 or 410 that can be neither an absent key nor a rejection."""
         method = None if operation.verb in VERBS else self._method(operation, scope)
         is_write = not can_be_absent(operation.verb, method)
-        if isinstance(reply, DeclaredReply):
+        if reply.is_singled_out:
             return f"{status}, {DECLARED_FAILURE}" if is_write else None
         if reply.reply_class is not ReplyClass.NOT_FOUND:
             return None

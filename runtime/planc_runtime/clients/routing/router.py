@@ -256,6 +256,7 @@ class RoutedConnection:
                 reply.outcome, reply.value, reply.error, node, reply.fields, reply.error_class
             )
             answered.request, answered.extra = reply.request, reply.extra
+            answered.is_singled_out = reply.is_singled_out
             return answered, self._misdirected(reply)
         self.was_driven_away |= endpoint is self._endpoints[self._home]
         if isinstance(self._transport, ShardedTransport):

@@ -23,8 +23,6 @@ from planc_vocabulary.faults import HEALING_FAULTS
 _GRPC_SERVER_ERRORS = ("UNKNOWN", "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "DEADLINE_EXCEEDED")
 _REJECTING_CLOSE_CODES = frozenset({1003, 1007, 1008, 1009, *range(3000, 5000)})
 """The codes with which a WebSocket server objects to a message or a client (RFC 6455, 7.4)."""
-_DECLARED = (ReplyClass.REJECTED, ReplyClass.SHED)
-"""The classes of a server error that matches `fails when`."""
 _NO_CONNECTION = (ReplyClass.CONNECTION_REFUSED, ReplyClass.UNREACHABLE)
 _LASTING_DAMAGE = INSTANT_FAULTS - HEALING_FAULTS
 """Faults that take no time, but whose effect stays, as that of a damaged file does."""
@@ -69,7 +67,7 @@ class RejectionEvidence:
             return _ACCEPTED
         if reply.fields.get("close_code") in _REJECTING_CLOSE_CODES:
             return ""
-        is_declared = reply.reply_class in _DECLARED or str(status) in client.fail_on
+        is_declared = (reply.last_step or reply).is_singled_out or str(status) in client.fail_on
         if client.over in ("http", "sse", "websocket", "grpc") and not is_declared:
             error = None if client.over in ("http", "grpc") else reply.error
             if doubt := self.doubt_of_status(status, error):

@@ -1,23 +1,15 @@
-"""The definition of an error, which is the same for every protocol and every check of recovery."""
+"""What a reply says about a service: it was served, as the measures define that, or why not."""
 
 from enum import Enum, auto
 
 from planc_runtime.engine.clients.sent_operations import is_read, only_reads
-from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
+from planc_runtime.history.http_not_found import CREATING_VERBS
+from planc_runtime.interfaces.reply_class import SERVED, UNANSWERED, ReplyClass
 from planc_runtime.plan.declarations.entities import Client
 from planc_vocabulary.operation_verbs import VERBS
 
-_ERRORS = frozenset(
-    {
-        ReplyClass.ERROR,
-        ReplyClass.SHED,
-        ReplyClass.ABORTED,
-        ReplyClass.UNDECODABLE,
-        ReplyClass.MISSING_COLUMN,
-        ReplyClass.LOGIN_FAILED,
-        ReplyClass.CONNECTION_LOST,
-    }
-)
+_SILENT = (UNANSWERED - {ReplyClass.CONNECTION_LOST}) | {ReplyClass.VOID}
+"""A void read got an answer, but not one that says anything about the service."""
 _UNCONDITIONAL = frozenset({"write", "add", "append", "increment", "txn"})
 """The changes that a healthy store makes in any state, unlike those of a lock or a full queue."""
 _MAY_BLOCK = frozenset({"acquire", "dequeue", "pop", "watch"})
@@ -35,15 +27,25 @@ class Answer(Enum):
 
 def answer_of(client: Client, operation: str, found: ReplyClass) -> Answer:
     """Return what a reply says about the health of a service."""
-    if found is ReplyClass.OK:
+    if found in SERVED or (found is ReplyClass.NOT_FOUND and _may_find_nothing(client, operation)):
         return Answer.SERVED
-    if found in _ERRORS or is_groundless_refusal(client, operation, found):
-        return Answer.ERROR
-    return Answer.SILENCE if found in UNANSWERED else Answer.SERVED
+    return Answer.SILENCE if found in _SILENT else Answer.ERROR
+
+
+def _may_find_nothing(client: Client, operation: str) -> bool:
+    """Return whether "not found" can mean that the key of an operation is absent."""
+    if (declared := client.operations.get(operation)) is None:
+        return True
+    is_creating = declared.meaning.verb in CREATING_VERBS
+    return not (is_creating or is_groundless_refusal(client, operation, ReplyClass.NOT_FOUND))
 
 
 def is_groundless_refusal(client: Client, operation: str, found: ReplyClass) -> bool:
-    """Return whether no state of a healthy application explains a refusal."""
+    """Return whether no state of a healthy application explains a refusal.
+
+    A refusal that has a ground, such as 400 for an order, is not served either. It shows only that
+    the plan's request has reached the application.
+    """
     if operation not in client.operations:
         return False
     if found is ReplyClass.DENIED:

@@ -13,6 +13,7 @@ from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.engine.record.entries import AbsentAnswers
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.history.http_not_found import absence_declaration
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -111,5 +112,6 @@ class AbsentKeys:
             if not self.is_proven(client, name):
                 yield (
                     f"{client.name}.{name} got {status} and never found a key, so its URL may be "
-                    f"wrong: read a key that exists, or add `absent on {status}` to the client"
+                    f"wrong: read a key that exists, or add `{absence_declaration(status)}` "
+                    "to the client"
                 )

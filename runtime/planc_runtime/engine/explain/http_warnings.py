@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
+from planc_runtime.history.http_not_found import absence_declaration
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.declarations.entities import Workload
@@ -30,7 +31,8 @@ def status_remarks(workload: Workload, operations: Sequence[Operation]) -> Itera
                 "cut their bodies short, which have no Content-Length"
             )
         elif found is ReplyClass.NOT_FOUND and is_read and not _ever_ok(name, operations):
-            yield f"{got} and none found a key; add `absent on {error}` if the URL is right"
+            line = absence_declaration(error)
+            yield f"{got} and none found a key; add `{line}` if the URL is right"
 
 
 def _ever_ok(name: str, operations: Sequence[Operation]) -> bool:
