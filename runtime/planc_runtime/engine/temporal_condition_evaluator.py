@@ -30,7 +30,7 @@ from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.patience import PROMPT
 from planc_runtime.engine.record.claims import Awaited, Evidence, Extension, Look, Looked, Watched
-from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.eval_context import STEP_NAMES, EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.wait_extender import WaitExtender
@@ -48,7 +48,7 @@ from planc_runtime.interfaces.exchange import QuotingError, RequestFailed
 from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.expressions.expr import AsyncExpr, Qualified, describe, subexpressions
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.statements.expectations import judges_load
+from planc_runtime.plan.statements.expectations import LAST_LOOK, judges_load
 from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
 from planc_runtime.results.summary import PartSummary, Reason
 from planc_vocabulary.result_kinds import ResultKind
@@ -62,6 +62,7 @@ lazy from planc_runtime.engine.monitor.condition_observation_coverage import (
 )
 lazy from planc_runtime.engine.monitor.role_readings import describe_roles
 lazy from planc_runtime.plan.expressions.call_results import per_node
+lazy from planc_runtime.plan.statements.load_conditions import reads_only_requests
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
@@ -73,6 +74,8 @@ _PASS = Quiet(True, shows_values=True)
 
 OnMiss = Callable[[Sample], None] | None
 """Gets each attempt of a call that has not ended a wait."""
+LoadSpan = tuple[float, float]
+"""The start and the end of a load that has just ended."""
 
 
 class WaitTimedOut(RequestFailed):
@@ -372,7 +375,7 @@ class Conditions:
                 async with asyncio.timeout(seconds):
                     await monitor.watch(until_violated=True)
         except TimeoutError:
-            pass
+            await monitor.look_at_load(None)
         except asyncio.CancelledError:
             watched = self.context.now() - monitor.since
             if cut is not None and lasted_enough(watched, seconds):
@@ -606,11 +609,29 @@ class InvariantMonitor:
                 verdict = judge_condition(self.claim())
                 self.recorder.announce(self.location, verdict.wanted, verdict.measured)
 
-    async def finish(self) -> None:
-        """Evaluate the condition for the last time, while `watch` still runs."""
+    async def finish(self, load: LoadSpan | None = None) -> None:
+        """Evaluate the condition at its end, while `watch` still runs."""
         await self.context.refresh(self.condition, patient=False)
-        await self.once()
+        await self._look_afresh(load)
         await self.controls.invariant_observed(self, last=True)
+
+    async def look_at_load(self, load: LoadSpan | None) -> None:
+        """Evaluate a condition on the load, whose measures may be a second old otherwise."""
+        if judges_load(self.condition):
+            await self._look_afresh(load)
+
+    async def look_at_late_responses(self, load: LoadSpan) -> None:
+        """Judge the requests that were in flight when a load ended, which are its slowest."""
+        # The faults of the block are healed by now, so the nodes are no longer as they were.
+        if judges_load(self.condition) and reads_only_requests(self.condition):
+            await self._look_afresh(load)
+
+    async def _look_afresh(self, load: LoadSpan | None) -> None:
+        token = STEP_NAMES.set({**STEP_NAMES.get(), LAST_LOOK: load})
+        try:
+            await self.once()
+        finally:
+            STEP_NAMES.reset(token)
 
     async def sample(self) -> Sample:
         found = await sample_condition(

@@ -373,14 +373,21 @@ class BlockRunner:
                     timeout_error = await self._until_true(until, seconds or 0.0, reached)
                 ended.set()
                 record.end, self.phases.load_since = self.context.now(), None
+                span = (record.start, record.end) if workloads else None
+                outer = [monitor for monitor, _ in self.flow.invariants] if span else []
                 for monitor in monitors:
-                    await monitor.finish()
+                    await monitor.finish(span)
+                for monitor in outer:
+                    await monitor.look_at_load(span)
                 if not running.was_interrupted:
                     self._cut_off(running.injector, record, early=until is not None)
                 running.stop()
                 # Operations that are still in flight complete against a healed system.
                 await uninterruptible(running.injector.heal_injected())
             record.loads = [task.result() for task in loads]
+            if span is not None:
+                for monitor in (*monitors, *outer):
+                    await monitor.look_at_late_responses(span)
         except BaseExceptionGroup as errors:
             raise first_error(errors) from None
         finally:

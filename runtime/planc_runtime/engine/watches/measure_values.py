@@ -30,7 +30,7 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expressions.estimates import Estimate
 from planc_runtime.plan.expressions.expr import value_of
-from planc_runtime.plan.statements.expectations import LINE_WINDOW, Measure, placed
+from planc_runtime.plan.statements.expectations import LAST_LOOK, LINE_WINDOW, Measure, placed
 from planc_runtime.plan.values.evaluation_errors import Incomparable, Missing, Undecided
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.measures import MEASURES_BY_LABEL, OPPOSITE_SYMBOLS
@@ -64,6 +64,8 @@ class MeasureValues:
     async def _quantity(self, wanted: Measure, scope: Scope) -> Quantity:
         if not wanted.is_watched:
             return await self._taken(wanted, scope)
+        if LAST_LOOK in scope.names:
+            return Recent(wanted.describe(), await self._seen(wanted, scope))
         self._forget_old_results()
         # The items of a comprehension can give one measure several subjects.
         key = id(wanted), self.recent.subject_of(wanted, scope)

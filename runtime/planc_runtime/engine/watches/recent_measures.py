@@ -22,7 +22,7 @@ from planc_runtime.history.windows import Intervals, Timeline
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.expressions.expr import value_of
 from planc_runtime.plan.expressions.node_targets import nodes_in
-from planc_runtime.plan.statements.expectations import Measure, placed
+from planc_runtime.plan.statements.expectations import LAST_LOOK, Measure, placed
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.scope import Scope
@@ -48,8 +48,11 @@ class RecentMeasures:
     scraper: MetricsScraper
 
     def measure_recent(self, wanted: Measure, seconds: float, scope: Scope) -> Measurement:
-        """Compute a measure over the last seconds of a run that is in progress. Raises Missing."""
-        now, began = self.context.now(), self.phases.load_since
+        """Compute a measure over the last seconds of a load that runs, or has just ended.
+
+        Raises Missing.
+        """
+        began, now = scope.names.get(LAST_LOOK) or (self.phases.load_since, self.context.now())
         if wanted.metric is not None:
             scraped, spans = self.scraped(wanted, scope), Intervals(((now - seconds, now),))
             return of_metric(str(value_of(wanted.metric, scope)), wanted.stat or "", scraped, spans)

@@ -47,6 +47,11 @@ def _is_one_of(part: Expr, types: tuple[type, ...]) -> bool:
     return isinstance(part, types) and not getattr(part, "wants_scope", False)
 
 
+def follows_from_parts(part: Expr) -> bool:
+    """Return whether an expression reads nothing but its parts."""
+    return _is_one_of(part, _OF_PARTS)
+
+
 def _parts_with_names(part: Expr) -> Iterator[tuple[Expr, frozenset[str]]]:
     """Yield each direct part, with the names that the expression defines for it."""
     if not isinstance(part, Comprehension):

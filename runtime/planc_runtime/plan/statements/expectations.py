@@ -35,6 +35,11 @@ COLLECTORS = "collectors of requests"
 """The hidden name under which a scope holds the `RequestCollector` of each workload."""
 LINE_WINDOW = "window of the line"
 """The hidden name under which a scope holds the window for the measures that have none."""
+LAST_LOOK = "last look"
+"""The hidden name that makes a watched measure fresh, because no later look will follow.
+
+Its value is the start and the end of a load that has just ended, or else None.
+"""
 
 
 class MeasureValue:
