@@ -62,6 +62,7 @@ lazy from planc_runtime.engine.monitor.condition_observation_coverage import (
 )
 lazy from planc_runtime.engine.monitor.role_readings import describe_roles
 lazy from planc_runtime.plan.expressions.call_results import per_node
+lazy from planc_runtime.plan.expressions.empty_lists import has_quantifier
 lazy from planc_runtime.plan.statements.load_conditions import reads_only_requests
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
@@ -170,7 +171,7 @@ class Conditions:
         # The evidence of a miss needs another look, which must not send a request.
         fetches = any(isinstance(each, AsyncExpr) for each in subexpressions(condition))
         quiet = None if fetches else Quiet.of(condition, False)
-        was_false = False
+        was_false = had_items = False
         if quiet is not None and quiet.is_plain:
             # The last poll cannot end the wait, but it can show that a fault has been felt.
             earlier = await sample_condition(condition, context, self.observations, since, quiet)
@@ -184,6 +185,7 @@ class Conditions:
             return clock() - polled, last
         while not last.holds:
             was_false = was_false or last.holds is False
+            had_items = had_items or last.sees_items
             remaining = began + within - clock()
             if remaining <= 0 or last.is_type_error:
                 if quiet is not None:
@@ -193,7 +195,7 @@ class Conditions:
                 async with asyncio.timeout(remaining):
                     await self.context.observed()
             last = await sample_condition(condition, context, self.observations, since, quiet)
-        return clock() - began, replace(last, follows_false=was_false)
+        return clock() - began, _after_misses(last, was_false, had_items)
 
     async def _retry_call(
         self, condition: CallCondition, within: float, since: float, on_miss: OnMiss
@@ -206,13 +208,15 @@ class Conditions:
         every = condition.poll and condition.poll.every
         await self.context.prepare(every)
         pause = _CALL_RETRY_INTERVAL if every is None else number(every, self.context.scope())
-        backs_off = self.backs_off and every is None
+        backs_off, had_items = self.backs_off and every is None, False
         with contextlib.suppress(TimeoutError), failing_over(condition):
             async with asyncio.timeout(within):
                 for attempt in itertools.count():
                     last = await self.sample_call(condition, since)
                     if last.holds:
-                        return self.context.now() - began, replace(last, follows_false=attempt > 0)
+                        last = _after_misses(last, attempt > 0, had_items)
+                        return self.context.now() - began, last
+                    had_items = had_items or last.sees_items
                     if last.is_type_error:
                         break
                     if on_miss is not None:
@@ -258,6 +262,7 @@ class Conditions:
             quotes=[*each.quotes for each in deciding.values()],
             calls=[*each.calls for each in deciding.values()],
             doubt=next((f"on {node}: {e.doubt}" for node, e in deciding.items() if e.doubt), ""),
+            vacuous_part=min(each.vacuous_part for each in deciding.values()),
             unknowns=[
                 f"on {node}: {text}" for node, each in deciding.items() for text in each.unknowns
             ],
@@ -280,6 +285,7 @@ class Conditions:
     async def look(self, condition: Any) -> Looked:
         """Evaluate a condition now, on each node that its calls name."""
         found = await self.sample_now(per_node(condition))
+        self._require_items(condition, found)
         return self._with_roles(
             Looked(look_of(found), wanted=describe(condition)), condition, found
         )
@@ -288,13 +294,34 @@ class Conditions:
         """Wait for a condition. Also return the sample of its last look within the bound."""
         began, extension = self.context.now(), None
         with failing_over(condition):
-            after, in_time, dead = await self.unless_in_vain(condition, within, began)
+            after, in_time, dead = await self._with_items(condition, within, began)
             last = in_time
             if after is None and not dead:
                 extension, last = await self._extend(condition, within, began, last)
+        self._require_items(condition, last)
         wanted = f"true within {within:g} s: {describe(condition)}"
         claim = Awaited(within, look_of(last), after, dead, extension, wanted=wanted)
         return self._with_roles(claim, condition, in_time), in_time
+
+    async def _with_items(
+        self, condition: Any, within: float, began: float
+    ) -> tuple[float | None, Sample, str]:
+        """Like `unless_in_vain`, but go on while only an empty list makes the condition true."""
+        after, last, dead = await self.unless_in_vain(condition, within, began)
+        while after is not None and last.vacuous_part:
+            left = began + within - self.context.now() - _CALL_RETRY_INTERVAL
+            if left <= 0:
+                break
+            await asyncio.sleep(_CALL_RETRY_INTERVAL)
+            is_true, later, dead = await self.unless_in_vain(condition, left, began)
+            if later.holds is None:
+                return after, last, ""  # The deadline may have cut a call short.
+            after, last = None if is_true is None else self.context.now() - began, later
+        return after, last, dead
+
+    def _require_items(self, condition: Any, last: Sample) -> None:
+        part = last.vacuous_part if last.holds else ""
+        _note_items(self.recorder, self.context.location, condition, part)
 
     def _with_roles[Claim: (Looked, Awaited)](
         self, claim: Claim, condition: Any, last: Sample
@@ -379,8 +406,10 @@ class Conditions:
         except asyncio.CancelledError:
             watched = self.context.now() - monitor.since
             if cut is not None and lasted_enough(watched, seconds):
+                monitor.require_items(self.context.location)
                 cut(replace(monitor.claim(wanted), cut_after=watched))
             raise
+        monitor.require_items(self.context.location)
         return monitor.claim(wanted)
 
     def load_expired(self, last: Sample, seconds: float, since: float, dead: str) -> PlancError:
@@ -416,6 +445,25 @@ class Conditions:
         for listener in self.on_monitor:
             listener(monitor)
         return monitor
+
+
+def _after_misses(last: Sample, was_false: bool, had_items: bool) -> Sample:
+    """A list that has become empty, as a queue does, has been checked."""
+    part = "" if had_items else last.vacuous_part
+    return replace(last, follows_false=was_false, vacuous_part=part)
+
+
+def _note_items(
+    recorder: Recorder, location: SourceLocation | None, condition: Any, vacuous_part: str
+) -> None:
+    """Like the body of a loop, the condition in `all` must be evaluated in some execution."""
+    reason = vacuous_part and (
+        f"`{vacuous_part}` checked nothing, because its list was empty; make the scenario produce "
+        "the items, or begin the check with `count(LIST) == 0 or` if the list may be empty"
+    )
+    if has_quantifier(condition):
+        # The text of the condition would not do, because it has the values of loop variables.
+        recorder.pending.at_least_once(location, recorder.config.line(location).text, reason)
 
 
 def role_readings(
@@ -507,6 +555,8 @@ class InvariantMonitor:
     unknown: Sequence[str] = ()
     qualified: Sequence[Qualified] = ()
     roles: dict[tuple[str, str], None] = field(default_factory=dict)
+    vacuous_part: str | None = None
+    """See `Sample`. It is "" once an observation has had items, and None before the first."""
     quiet: Quiet = field(init=False)
 
     def __post_init__(self) -> None:
@@ -660,6 +710,10 @@ class InvariantMonitor:
             self.doubt = self.doubt or (sample.doubt if sample.lacks_measure else "")
         else:
             self.samples += 1
+            if self.vacuous_part != "":
+                self.vacuous_part = sample.vacuous_part
+                # One observation with items is enough, so the later ones need not look for them.
+                self.quiet = self.quiet._replace(may_quantify=bool(sample.vacuous_part))
         self._keep_violation(sample)
         if self.violation is not None and not self.recorder.known_bug_at(self.location):
             self.recorder.check_failed(self.location)
@@ -702,10 +756,15 @@ class InvariantMonitor:
             unseen_role=unseen_role(condition, self.roles, context, observations) or "",
         )
 
+    def require_items(self, location: SourceLocation | None) -> None:
+        part = self.vacuous_part if self.violation is None else ""
+        _note_items(self.recorder, location, self.condition, part or "")
+
     def record_verdict(self) -> None:
         """Record the verdict among the scenario's expectations."""
         if self.is_left_out:
             return
+        self.require_items(self.location)
         keyword = "always" if self.wanted else "never"
         with (
             self.recorder.in_part(self.part),

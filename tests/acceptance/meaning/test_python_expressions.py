@@ -64,15 +64,23 @@ def drawn(seed: int, wrong: float) -> dict[str, object]:
     return {text: value for text, value in values.items() if value is RAISES or has_literal(value)}
 
 
+def has_value(text: str, value: object) -> str:
+    if value is RAISES:
+        return f"len([{text}]) == 1"
+    # As the condition of a check, `all` of an empty list would be inconclusive.
+    return (
+        f"[{text}] == {literal([value])}"
+        if type(value) is bool
+        else f"({text}) == {literal(value)}"
+    )
+
+
 SEEDS = [0, 1, *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(2, 12))]
 
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_well_typed_expression_has_pythons_value_or_fails_as_in_python(project, seed):
-    wanted = {
-        f"len([{text}]) == 1" if value is RAISES else f"({text}) == {literal(value)}": value
-        for text, value in drawn(seed, wrong=0).items()
-    }
+    wanted = {has_value(text, value): value for text, value in drawn(seed, wrong=0).items()}
 
     found = results(project, list(wanted), hides_types=seed % 2 == 1)
 

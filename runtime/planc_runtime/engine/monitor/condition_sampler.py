@@ -47,6 +47,7 @@ from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_formatting import show
 lazy from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
 lazy from planc_runtime.plan.expressions.call_results import quotes_in
+lazy from planc_runtime.plan.expressions.empty_lists import has_quantifier, sees_items, vacuous_part
 lazy from planc_runtime.plan.expressions.truth import describe_left_out, is_true
 lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 
@@ -87,6 +88,10 @@ class Sample:
     """The names of the nodes that left the condition undecided, because they are down."""
     without_down_nodes: Sample | None = None
     """In that case, the result if `all` and `any` are only about the other nodes."""
+    vacuous_part: str = field(default="", kw_only=True)
+    """The `all` or `any` that has decided the condition although its list was empty."""
+    sees_items: bool = field(default=False, kw_only=True)
+    """Whether the condition is false, and some `all` or `any` in it has items."""
 
     def of_running_nodes(self) -> Sample:
         """Return the sample that can violate an invariant, even while a node is down."""
@@ -133,10 +138,12 @@ class Quiet(NamedTuple):
     is_plain: bool = False
     shows_values: bool = False
     """Whether such a sample still has the values of the operands, as a passing `expect` does."""
+    may_quantify: bool = True
+    """False if the condition is known to have no `all` or `any`."""
 
     @classmethod
     def of(cls, condition: Any, result: bool) -> Quiet:
-        return cls(result, is_plain(condition))
+        return cls(result, is_plain(condition), may_quantify=has_quantifier(condition))
 
 
 async def sample_condition(
@@ -159,7 +166,7 @@ async def sample_condition(
         found, _ = _evaluated(condition, scope)
         roles = tuple(view.asked)
         if found is quiet.result and _is_certain(condition, scope, view, found):
-            return Sample(found, roles=roles)
+            return _with_lists(Sample(found, roles=roles), condition, scope, quiet)
     view = HypotheticalView(context.view)
     scope = _scope(context, view, since)
     if isinstance(condition, Expr):
@@ -167,11 +174,21 @@ async def sample_condition(
     sample = _sample(condition, scope, view, observations, quiet)
     if sample.mistake is not None:
         raise CannotRun(sample.mistake.as_error_of_plan, help=sample.mistake.help)
+    sample = _with_lists(sample, condition, scope, quiet)
     quotes = quotes_in(condition, scope)
     calls = [each for each in scope.readings.values() if isinstance(each, CallOutcome)]
     if qualified := [each for each in scope.readings.values() if isinstance(each, Qualified)]:
         sample = replace(sample, qualified=qualified)
     return replace(sample, quotes=quotes, calls=calls) if quotes or calls else sample
+
+
+def _with_lists(sample: Sample, condition: Any, scope: Scope, quiet: Quiet | None) -> Sample:
+    """Add what the `all` and `any` of a decided condition have seen."""
+    if sample.holds is None or (quiet is not None and not quiet.may_quantify):
+        return sample
+    part = vacuous_part(condition, scope)
+    has_items = not sample.holds and sees_items(condition, scope)
+    return replace(sample, vacuous_part=part, sees_items=has_items) if part or has_items else sample
 
 
 def sample_without_requests(

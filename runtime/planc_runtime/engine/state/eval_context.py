@@ -14,6 +14,7 @@ from planc_runtime.engine.state.cluster_view import ClusterView, Reader
 from planc_runtime.history.history import History
 from planc_runtime.plan.declarations.entities import Workload
 from planc_runtime.plan.expressions.expr import AsyncExpr, Expr, subexpressions
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.expectations import COLLECTORS, WORKLOADS
 from planc_runtime.plan.statements.status_reads import StatusRead, parts_of, status_reads
 from planc_runtime.plan.values.nodeset import NodeView
@@ -26,6 +27,7 @@ _FETCHED: ContextVar[tuple[Sequence[Expr], Mapping[int, Any]]] = ContextVar(
 )
 """The readings of the current task's last `fetch`, after the expressions whose ids they use."""
 _EARLIER_EXECUTIONS = ContextVar("planc_earlier_executions", default=0)
+_LINE: ContextVar[Hashable] = ContextVar("planc_line", default=None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,11 +60,18 @@ class EvalContext:
     def executing(self, line: Hashable) -> Iterator[None]:
         """Let this execution of a line choose its own random nodes, which its retries keep."""
         token = _EARLIER_EXECUTIONS.set(self.executions[line])
+        line_token = _LINE.set(line)
         self.executions[line] += 1
         try:
             yield
         finally:
+            _LINE.reset(line_token)
             _EARLIER_EXECUTIONS.reset(token)
+
+    @property
+    def location(self) -> SourceLocation | None:
+        """The place of the line that is `executing`."""
+        return line if isinstance(line := _LINE.get(), SourceLocation) else None
 
     def line_rng(self, *key: object) -> Random:
         """Return a random stream of the line that is `executing`."""

@@ -10,7 +10,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.statements.starting_nodes import StartingNodes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
-from planc_runtime.interfaces.exchange import RequestFailed
+from planc_runtime.interfaces.exchange import Quote, RequestFailed
 from planc_runtime.plan.expressions.expr import (
     ErrorExpr,
     Expr,
@@ -31,6 +31,11 @@ from planc_runtime.plan.values.evaluation_errors import Missing, Undecided, Wron
 from planc_runtime.plan.values.nodeset import NodeSet, NodeView
 from planc_runtime.plan.values.scope import Scope
 lazy from planc_runtime.plan.expressions.call_results import MultiNodeResult, quotes_in
+lazy from planc_runtime.plan.expressions.empty_lists import (
+    QuantifiedValue,
+    has_quantifier,
+    vacuous_part,
+)
 lazy from planc_runtime.plan.expressions.loop_items import loop_items
 
 
@@ -126,8 +131,7 @@ class ValueEvaluator:
         if isinstance(found, NodeSet):
             apart = value_of(value, replace(scope, taken=_nodes_among(earlier, scope)))
             found = apart if len(apart) == len(found) else found
-        found = with_texts(found, cell_texts_of(value, scope))
-        return NamedValue(found, name, quotes=quotes_in(value, scope))
+        return _with_origin(found, name, value, scope, quotes_in(value, scope))
 
     def scope(self, rng: Random | None = None) -> Scope:
         """Return a scope in which a comparison that can never be true is an error."""
@@ -143,12 +147,20 @@ class ValueEvaluator:
 def _named(name: str, value: Any, scope: Scope) -> NamedValue:
     quotes = quotes_in(value, scope)
     try:
-        found = with_texts(value_of(value, scope), cell_texts_of(value, scope))
-        return NamedValue(found, name, quotes=quotes)
+        return _with_origin(value_of(value, scope), name, value, scope, quotes)
     except WrongItems, WrongType, Undecided:
         raise
     except Missing as missing:
         raise RequestFailed(f"{describe(value)} has no value: {missing}", *quotes) from None
+
+
+def _with_origin(
+    found: Any, name: str, value: Any, scope: Scope, quotes: tuple[Quote, ...]
+) -> NamedValue:
+    """Name the value of an expression, and keep what a later check must know about it."""
+    if isinstance(found, bool) and has_quantifier(value):
+        return QuantifiedValue(found, name, quotes=quotes, vacuous_part=vacuous_part(value, scope))
+    return NamedValue(with_texts(found, cell_texts_of(value, scope)), name, quotes=quotes)
 
 
 def _nodes_among(arguments: Sequence[Any], scope: Scope) -> tuple[NodeView, ...]:

@@ -145,6 +145,10 @@ class CallCondition(AsyncExpr):
         if isinstance(self.has, Expr):
             yield from evidence_lines(self.has, self._inside(scope, outcome))
 
+    def response_scope(self, scope: Scope) -> Scope:
+        """Return the scope of the condition after `has`. Raises Missing."""
+        return self._inside(scope, self._outcome(scope))
+
     def _outcome(self, scope: Scope) -> CallOutcome:
         found = AsyncExpr.value(self, scope)
         assert isinstance(found, CallOutcome)

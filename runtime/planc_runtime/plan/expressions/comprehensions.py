@@ -37,7 +37,7 @@ from planc_runtime.plan.expressions.expr import (
 )
 from planc_runtime.plan.values.comparisons import LONG_LIST, with_type
 from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, WrongType
-from planc_runtime.plan.values.nodeset import Each, NodeSet, Requests, flat
+from planc_runtime.plan.values.nodeset import Each, FilteredOut, NodeSet, Requests, flat
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_formatting import show
 from planc_runtime.plan.values.value_range_checks import check_limit, is_lazy, size_of
@@ -137,6 +137,10 @@ class _LeftOut(NamedTuple):
     nodes: tuple[str, ...]
 
 
+class _Filtering:
+    """The sign that a filter has items to look at, or had them where its list was made."""
+
+
 class _Needed(NamedTuple):
     """A part that is about to be evaluated, so that it can be fetched first."""
 
@@ -159,7 +163,15 @@ class Comprehension(Expr):
         entries = self.evaluated(Comprehension._entries, scope, self._earlier)
         if self.key is not None:
             return dict(entries)
-        return entries if isinstance(entries, Each) and entries.left_out else flat(list(entries))
+        if isinstance(entries, Each) and entries.left_out:
+            return entries
+        return FilteredOut() if not entries and self.sees_items(scope) else flat(list(entries))
+
+    def sees_items(self, scope: Scope) -> bool:
+        """Return whether some item reaches a filter, or else the expression before `for`."""
+        fetched = scope.readings.get(id(self))
+        steps = self._steps(scope, self.loops) if fetched is None else fetched
+        return any(isinstance(each, _Round | _Filtering) for each in steps)
 
     def evaluated(
         self,
@@ -231,12 +243,12 @@ class Comprehension(Expr):
             if isinstance(step, _Round) and fetched is not None:
                 own = replace(scope, names=step.scope.names, readings=step.scope.readings)
                 yield step._replace(scope=own)
-            elif not isinstance(step, _Needed):
+            elif isinstance(step, _Round | _LeftOut):
                 yield step
 
     def _steps(
         self, scope: Scope, loops: Sequence[Loop], wanted: Any = None, *, own_readings: bool = False
-    ) -> Iterator[_Round | _LeftOut | _Needed]:
+    ) -> Iterator[_Round | _LeftOut | _Filtering | _Needed]:
         if not loops:
             yield from (_Needed(each, scope) for each in only_expressions(self.key, self.item))
             yield _Round(scope)
@@ -251,6 +263,8 @@ class Comprehension(Expr):
             return
         if isinstance(values, Each) and values.left_out:
             yield _LeftOut(values.left_out)
+        if (loop.conditions and items) or isinstance(values, FilteredOut):
+            yield _Filtering()
         is_of_view = is_lazy(items) and _ROUNDS not in scope.names
         # Rounds that fetch values share nothing, because time passes between them.
         if len(items) >= LONG_LIST and not own_readings:
@@ -354,6 +368,16 @@ class ForEachItem(Expr):
 
     def parts(self) -> Iterable[Expr]:
         return (self.condition,)
+
+    def sees_items(self, scope: Scope) -> bool:
+        return self._comprehension(scope).sees_items(scope)
+
+    def conditions(self, scope: Scope) -> Iterator[tuple[Expr, Scope]]:
+        """Yield the condition with the scope of each item."""
+        comprehension = self._comprehension(scope)
+        for each in comprehension.rounds(scope):
+            if isinstance(each, _Round) and each.error is None:
+                yield comprehension.item, each.scope
 
     def evidence(self, scope: Scope, *, may_hold: bool) -> tuple[str, list[str]]:
         """Say for how many items the condition holds, and describe a few of them.

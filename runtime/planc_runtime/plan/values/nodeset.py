@@ -88,6 +88,10 @@ class Requests(Records):
     """The requests that a mock or a workload has so far. The next list begins as this one does."""
 
 
+class FilteredOut(list[Any]):
+    """An empty list that had items before a filter, so that `all` of it has checked something."""
+
+
 class TestedName(str):
     """The name of a field whose presence is tested. Only a real field counts as present.
 
@@ -243,6 +247,8 @@ def field_of(value: Any, key: Any) -> Any:
             return Each((field_of(item, key) for item in value), value.left_out)
         case [] if isinstance(key, TestedName) and not isinstance(value, Records):
             raise Missing(f"an empty list has no {key!r}")
+        case FilteredOut() if isinstance(key, str):
+            return value
         case list() | tuple() if isinstance(key, str):
             return flat([field_of(item, key) for item in value])
         case Mapping():

@@ -9,7 +9,17 @@ from fractions import Fraction
 
 from planc.syntax import nodes as n
 
-from .ideal_system import Down, Node, Undecided, flat, leader, nodes_in, running, some_of
+from .ideal_system import (
+    Down,
+    Node,
+    Undecided,
+    Unspecified,
+    flat,
+    leader,
+    nodes_in,
+    running,
+    some_of,
+)
 from .truth import Incomplete, Invalid, Range, are_same, compare, is_true, quantify
 
 UNITS = {"ms": 1, "s": 1000, "%": Fraction(1, 100), "/s": 1}
@@ -115,11 +125,17 @@ def evaluate(expression, names):
             function=n.Name(id="all" | "any" | "count" as word),
             arguments=[n.Binary() | n.Unary() as condition],
         ) if condition.op not in ARITHMETIC:
-            return quantified(word, condition, for_each_item(condition, names), names)
+            scopes = for_each_item(condition, names)
+            if word != "count":
+                require_items(scopes)
+            return quantified(word, condition, scopes, names)
         case n.Call(
             function=n.Name(id="all" | "any" as word), arguments=[n.Comprehension() as each]
         ):
+            require_items(list(value(each.loops[0].values)))
             return quantified(word, each.item, rounds(each.loops, names), names)
+        case n.Call(function=n.Name(id="all" | "any" as word), arguments=[items]):
+            return names[f"{word}()"].value(require_items(value(items)))
         case n.Comprehension(item=item, loops=loops, key=None):
             return flat([evaluate(item, each) for each in rounds(loops, names)])
         case n.Comprehension(item=item, loops=loops, key=key):
@@ -184,6 +200,13 @@ def rounds(loops, names):
         inner = (s | bound(loop.name, item) for s in scopes for item in evaluate(loop.values, s))
         scopes = [s for s in inner if all(is_true(evaluate(e, s)) for e in loop.conditions)]
     return scopes
+
+
+def require_items(items):
+    """`all` of an empty list is like an empty loop, which the generated plans do not have."""
+    if items == []:
+        raise Unspecified
+    return items
 
 
 def quantified(word, condition, scopes, names):

@@ -91,7 +91,7 @@ LINES = {
     EMPTY + "expect r.rows.id == [] and sum(r.rows.items.price) == 0": "passed",
     EMPTY + "expect r.rows.id != none": "failed",
     EMPTY + "expect (r.rows.id or none) == none and (r.total or 0) == 0": "passed",
-    EMPTY + "expect all(r.rows.id > 0) and not any(r.rows.id > 0)": "passed",
+    EMPTY + "expect all(r.rows.id > 0) and not any(r.rows.id > 0)": "inconclusive",
     EMPTY + "expect all(r.lines.id > 0)": "failed",
     "let r = call shop.echo([])\n expect r.code == 200 and r.id == []": "passed",
     FOUND + 'expect all(found.name == "red") and all(found.value.name == "red")': "passed",
