@@ -18,6 +18,7 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation_kinds import checked_operations, is_stream_event, whole_flows
 lazy from planc_runtime.checkers.budget import Budget, OutOfBudget
 lazy from planc_runtime.checkers.stream_delivery import with_subscribers
+lazy from planc_runtime.checkers.transactions.unmatched_replies import unless_unmatched
 lazy from planc_runtime.history import Verdict
 lazy from planc_runtime.history.normalize import normalize_history
 lazy from planc_vocabulary.final_read_properties import (
@@ -79,6 +80,8 @@ STREAM_PROPERTIES = frozenset(
     | {"watch-ordered", "watch-complete"}
 )
 """Checkers that examine what subscribers have received."""
+_READING_TRANSACTIONS = frozenset({"transactions.check", "bank", "lost_writes"})
+"""The modules whose checkers examine what transactions have read."""
 
 
 class _Registry(Mapping[str, HistoryCheck]):
@@ -87,6 +90,8 @@ class _Registry(Mapping[str, HistoryCheck]):
     def __getitem__(self, name: str) -> HistoryCheck:
         module, function = _CHECKER_PATHS[name].split(":")
         found: HistoryCheck = getattr(import_module(f"{__name__}.{module}"), function)
+        if module in _READING_TRANSACTIONS:
+            found = _with_unmatched_replies(found)
         return _without_gc(_with_subscribers(name, _with_normalized_history(found)))
 
     def __iter__(self) -> Iterator[str]:
@@ -109,6 +114,18 @@ def _with_normalized_history(check: HistoryCheck) -> HistoryCheck:
         else:
             form = normalize_history(history)
         return check(form, options=options, budget=budget)
+
+    return wrapper
+
+
+def _with_unmatched_replies(check: HistoryCheck) -> HistoryCheck:
+    """Wrap a checker so that it does not pass if it could not use the reply to a transaction."""
+
+    @wraps(check)
+    def wrapper(history: History, /, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
+        verdict = check(history, options=options, budget=budget)
+        has_transactions = any(operation.f == "txn" for operation in history)
+        return unless_unmatched(verdict, history) if has_transactions else verdict
 
     return wrapper
 

@@ -8,7 +8,7 @@ write) each count as a transaction, so isolation can be checked on any key-value
 reads of ok transactions count.
 """
 
-from collections.abc import Hashable
+from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
@@ -64,6 +64,17 @@ def transactions(history: History, initial: Any = None) -> list[Transaction]:
     return found
 
 
+def is_unmatched(operation: Operation) -> bool:
+    """Return whether a transaction was committed, but `transactions` lacks some of its steps."""
+    if operation.f != "txn" or operation.outcome is not Outcome.OK:
+        return False
+    try:
+        verbs = {f for f, _, _ in _requested(operation)}
+    except TypeError, ValueError:
+        return True
+    return not verbs.isdisjoint(_READS) and _results(operation) is None
+
+
 def _normalize_initial(step: Step, initial_value: Hashable) -> Step:
     if step.f == "append" or isinstance(step.value, (list, tuple)):
         return step
@@ -91,13 +102,22 @@ def _of_plain(operation: Operation) -> list[Step]:
     return []
 
 
-def _of_txn(operation: Operation) -> list[Step]:
-    requested = operation.args[0] if operation.args else ()
+def _requested(operation: Operation) -> Any:
+    return operation.args[0] if operation.args else ()
+
+
+def _results(operation: Operation) -> Sequence[Any] | None:
+    """Return the reply of a committed transaction, if it has one item for each step."""
     results = operation.value if operation.outcome is Outcome.OK else None
-    if not isinstance(results, (list, tuple)) or len(results) != len(requested):
-        results = None
+    if isinstance(results, (list, tuple)) and len(results) == len(_requested(operation)):
+        return results
+    return None
+
+
+def _of_txn(operation: Operation) -> list[Step]:
+    results = _results(operation)
     steps = []
-    for place, (f, key, value) in enumerate(requested):
+    for place, (f, key, value) in enumerate(_requested(operation)):
         if f not in _READS:
             kind = "append" if f == "append" else "w" if f in _WRITES else OTHER
             steps.append(Step(kind, canonical(key), f if kind is OTHER else canonical(value)))

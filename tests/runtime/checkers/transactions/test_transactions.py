@@ -763,3 +763,31 @@ def _seen_across(made: list[Operation]) -> list[tuple[Operation, int, Operation]
 def _reading(operation: Operation, place: int, value: Any) -> Operation:
     steps = [[*step[:2], value] if n == place else step for n, step in enumerate(operation.value)]
     return replace(operation, value=steps)
+
+
+@pytest.mark.parametrize("name", [*LEVELS, "no-acknowledged-write-lost"])
+@pytest.mark.parametrize("reply", [None, [["r", "x", [1]]], {"x": [1]}])
+def test_a_reply_that_does_not_match_its_steps_is_inconclusive(name: str, reply: Any) -> None:
+    first = txn(1, [["append", "x", 1]], at=(0, 1))
+    second = txn(2, [["r", "x", [1]], ["append", "x", 2]], at=(2, 3))
+    last = [
+        txn(3, [["r", "x", [1, 2]]], at=(4, 5)),
+        op(3, "final_read", "x", at=(6, 7), value=[1, 2]),
+    ]
+
+    def verdict(*operations: Operation) -> Verdict:
+        return HISTORY_CHECKS[name](history(*operations, *last), options={}, budget=Budget())
+
+    assert verdict(replace(first, value=None), second).result is Result.PASSED
+    unmatched = verdict(first, replace(second, value=reply))
+    assert unmatched.result is Result.INCONCLUSIVE
+    assert "one item for each step" in unmatched.measured
+
+
+def test_an_anomaly_stands_beside_a_reply_that_does_not_match() -> None:
+    skew = [
+        txn(at, [["r", read, []], ["append", key, 1]])
+        for at, (read, key) in enumerate(["xy", "yx"])
+    ]
+    seen = txn(2, [["r", "x", [1]], ["r", "y", [1]]], at=(11, 12))
+    assert anomaly(*skew, seen, replace(seen, process=3, value=[])) == "G2-item"
