@@ -295,6 +295,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
     catches=["keeps_diskless_vm"],
     timeout=60.0,
     only_on=["local"],
+    idle_faults=True,
 )
 async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     s: planc.Scenario,

@@ -24,6 +24,9 @@ _NOT_HIT = (
     "none of the {sent:,} packets on {where} was affected; increase the load or the probability"
 )
 _NO_SHORT_WRITE = "no write was short, because the first call that needed space could not be split"
+_ONLY_ASKED = (
+    "add a load that writes, or `allow idle-faults` if it stopped because it found no free space"
+)
 
 _LINK_COUNTERS = {
     "cut": ("packets", "cut off", _NO_TRAFFIC),
@@ -94,19 +97,14 @@ def disk_effect(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
     `failed`.
     """
     if rule.full:
-        effect_counts = {
-            "writes refused": counts.get("refused", 0),
-            "queries that found no free space": counts.get("asked", 0),
-        }
-        shortfall = "" if counts.get("refused") else "the full disk refused no write"
+        effect_counts, shortfall = {"writes refused": counts.get("refused", 0)}, ""
         if rule.outcome is DiskOutcome.SHORT_WRITE:
             effect_counts["short writes"] = counts.get("shortened", 0)
             shortfall = "" if counts.get("shortened") else _NO_SHORT_WRITE
-        return Effect(
-            effect_counts,
-            f"{node} wrote nothing that needs space during the fault; add a load that writes",
-            shortfall,
-        )
+        # A query alone is no effect, because many services ask only for their metrics.
+        fix = _ONLY_ASKED if counts.get("asked") else "add a load that writes"
+        unmet = f"{node} wrote nothing that needs space during the fault; {fix}"
+        return Effect(effect_counts, unmet, shortfall)
     label, name = ("syncs failed", "failed") if rule.fail_sync else ("syncs delayed", "delayed")
     no_effect_message = (
         f"{node} synced nothing during the fault; add a load whose writes it makes durable"

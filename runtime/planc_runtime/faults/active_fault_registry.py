@@ -17,6 +17,7 @@ from planc_runtime.faults.uninterruptible import uninterruptible as uninterrupti
 from planc_runtime.history.verdict import FaultWindow
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import (
+    BYPASSED,
     InjectionStatus,
     sum_effects,
 )
@@ -236,7 +237,7 @@ class ActiveFaults:
 
     async def _heal_handles(self, injected: ActiveFault) -> None:
         proofs, statuses, effects, ends = [], [], [], []
-        failure = None
+        failure, is_bypassed = None, False
         if injected.kind == "pause" and self._announce(injected):
             await asyncio.sleep(_HEAD_START)
         for handle in injected.handles:
@@ -244,6 +245,7 @@ class ActiveFaults:
                 evidence = await handle.heal()
                 proofs.append(evidence.proof)
                 statuses.append(evidence.hold)
+                is_bypassed = is_bypassed or BYPASSED in evidence.data
                 effects.append(evidence.effect or handle.evidence.effect)
             except PlancError as error:
                 failure = failure or error
@@ -258,9 +260,8 @@ class ActiveFaults:
         if (effect := sum_effects(effects)) is not None:
             injected.record.met, injected.record.effect = effect.count, effect.summary
             injected.record.shortfall = effect.shortfall
-        if injected.record.hold is InjectionStatus.INSTALLED and set(statuses) == {
-            InjectionStatus.INDETERMINATE
-        }:
+        is_unconfirmed = is_bypassed or set(statuses) == {InjectionStatus.INDETERMINATE}
+        if injected.record.hold is InjectionStatus.INSTALLED and is_unconfirmed:
             # Some faults can be verified only after they have ended.
             injected.record.hold = InjectionStatus.INDETERMINATE
             injected.record.proof = injected.record.healed

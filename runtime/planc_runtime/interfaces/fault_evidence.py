@@ -13,6 +13,9 @@ from typing import Any
 
 from planc_vocabulary.rolled_back import RolledBack
 
+BYPASSED = "bypassed"
+"""The key in the data of a healed fault that is true if the node got around the fault."""
+
 
 class InjectionStatus(StrEnum):
     INSTALLED = "installed"

@@ -56,7 +56,7 @@ EFFECT_COUNTERS: Mapping[str, EffectCounter] = {
     "skew": _CLOCK,
     "jump": _CLOCK,
     "drift": EffectCounter("reads of the clock, and timers that depend on it", _CLOCK.caveat),
-    "fill_disk": EffectCounter("writes that were refused, and queries for free space"),
+    "fill_disk": EffectCounter("writes that were refused"),
     "slow_disk": EffectCounter("syncs that were delayed"),
     "fail_fsync": EffectCounter("syncs that failed"),
     "lose_unsynced": EffectCounter("file changes and syncs before the power cut"),

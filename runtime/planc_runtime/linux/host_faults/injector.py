@@ -196,6 +196,8 @@ class HostFaultInjector:
             affected["shortened"] = 0 if self._writes is None else self._writes.shortened
             affected.update(dict.fromkeys(self._errors.spent, 1))
             affected["asked"] = 0 if self._free_space is None else self._free_space.asked
+        if self._writes is not None:
+            affected.update(self._writes.bypassing.counts())
         if self._rlimit_hits is not None:
             affected.update(self._rlimit_hits.counts())
         return affected
@@ -224,6 +226,8 @@ class HostFaultInjector:
         if self._syncs is None:
             self._first_disk = state
         else:
+            if self._writes is not None:
+                self._writes.bypassing.look_at_mappings()
             self._errors.set(state)
             self._syncs.set(state["delay"])
         return {}

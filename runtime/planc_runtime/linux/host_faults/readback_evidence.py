@@ -8,6 +8,7 @@ from dataclasses import replace
 from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.backend_support.unsynced_changes import Loss, with_changes
 from planc_runtime.interfaces.fault_evidence import (
+    BYPASSED,
     Evidence,
     InjectionStatus,
     indeterminate,
@@ -16,6 +17,7 @@ from planc_runtime.interfaces.fault_evidence import (
     sum_effects,
 )
 from planc_runtime.interfaces.fault_rules import DiskRule, ResourceRule
+from planc_runtime.linux.host_faults.bypassing_writes import WAYS
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 
 _FULL = "refused with ENOSPC if they need space"
@@ -65,9 +67,14 @@ def disk_fault_healed(name: str, rule: DiskRule, counts: Counter[str]) -> Eviden
             f"{counts['seen']} syncs of {name} during the fault, {affected} of them {_disk(rule)}"
         )
     data = {what: counts[what] for what in ("seen", "delayed", "failed", "refused", "asked")}
-    return replace(
-        installed(text, **data), effect=fault_effect_reports.disk_effect(rule, name, counts)
-    )
+    evidence = installed(text, **data)
+    if rule.full and (ways := [way for counter, way in WAYS.items() if counts[counter]]):
+        text += (
+            f"; but {name} took more space through {' and '.join(ways)}, which planc cannot "
+            "refuse; configure the service to use ordinary writes"
+        )
+        evidence = indeterminate(text, **data, **{BYPASSED: True})
+    return replace(evidence, effect=fault_effect_reports.disk_effect(rule, name, counts))
 
 
 def power_cut(name: str, loss: Loss | None) -> Evidence:

@@ -15,6 +15,7 @@ from typing import NamedTuple
 
 from planc_host.output_folders import is_cache_folder, is_in_scenario_folder
 from planc_runtime.backend_support.disk_errors import DiskErrors
+from planc_runtime.linux.host_faults.bypassing_writes import BypassingWrites
 from planc_runtime.linux.host_faults.file_content_undo_log import END
 from planc_runtime.linux.host_faults.short_writes import write_part
 from planc_runtime.linux.host_faults.write_journal import Journal
@@ -69,6 +70,7 @@ class WriteInterceptor:
         self._unanswered: dict[tuple[int, ...], int] = {}
         """The result of a short write that a signal has interrupted, for its repetition."""
         self.refused = self.shortened = 0
+        self.bypassing = BypassingWrites(errors, self._prefixes)
         broker.handle(syscall_sets.WRITES, self._on_write)
         broker.handle(syscall_sets.NAMES, self._on_name)
         broker.handle((syscall_sets.SYNC,), self._on_sync)
@@ -206,6 +208,7 @@ class WriteInterceptor:
         if name == "io_submit":
             for each in self._journals:
                 each.record_untracked("written by io_submit")
+            self.bypassing.note_submission(caller, arguments)
             return 0
         descriptor = arguments[WRITTEN_DESCRIPTOR.get(name, 0)]
         path = caller.target(descriptor)
@@ -216,7 +219,10 @@ class WriteInterceptor:
             return 0
         file_stat = caller.stat(descriptor)
         if name == "mmap":
-            if (journal := self._journal_of(path)) is not None and not arguments[3] & _ANONYMOUS:
+            if arguments[3] & _ANONYMOUS:
+                return 0
+            self.bypassing.note_mapping(path, file_stat)
+            if (journal := self._journal_of(path)) is not None:
                 journal.mapping(caller.opened(descriptor), file_stat)
             return 0
         write = _EXTENTS[name](caller, arguments, file_stat.st_size)

@@ -119,6 +119,61 @@ def test_a_node_may_begin_on_a_full_disk(tmp_path: Path, mark: str) -> None:
     assert healed.data["refused"] == 1
 
 
+BYPASSING = r"""
+import ctypes, mmap, os, platform, struct, sys
+
+libc, context = ctypes.CDLL(None), ctypes.c_long()
+SETUP, SUBMIT, AWAIT = (206, 209, 208) if platform.machine() == "x86_64" else (0, 2, 4)
+libc.syscall(SETUP, 8, ctypes.byref(context))
+file = os.open("f", os.O_RDWR | os.O_CREAT)
+os.write(file, b"x" * 8192)
+os.truncate(file, 1 << 20)
+pages = mmap.mmap(file, 0)
+
+def submit(offset):
+    data = ctypes.create_string_buffer(b"y")
+    request = struct.pack("16xH2xIQQq16x", 1, file, ctypes.addressof(data), 1, offset)
+    assert libc.syscall(SUBMIT, context, 1, ctypes.byref(ctypes.c_char_p(request))) == 1
+    libc.syscall(AWAIT, context, 1, 1, ctypes.create_string_buffer(32), None)
+
+def store(offset):
+    pages[offset] = 1
+
+store(1 << 18)
+print("ready", flush=True)
+for line in os.fdopen(os.open("orders", os.O_RDWR)):
+    {"submit": submit, "store": store}[sys.argv[1]](int(sys.argv[2]))
+    print(line.strip(), "append:done", flush=True)
+"""
+
+
+@pytest.mark.parametrize(
+    ("how", "offset", "way"),
+    [
+        ("submit", 1 << 20, "io_submit"),
+        ("submit", 0, None),
+        ("store", (1 << 20) - 1, "mapped"),
+        ("store", 0, None),
+    ],
+)
+def test_a_write_that_takes_space_unrefused_makes_the_fault_indeterminate(
+    tmp_path: Path, mark: str, how: str, offset: int, way: str | None
+) -> None:
+    async def scenario(world: Any) -> Evidence:
+        stage = Stage(world, mark)
+        node = stage.place("n1")
+        os.mkfifo(node.placement.data / "orders")
+        await node.start(stage.launch("n1", sys.executable, "-c", BYPASSING, how, str(offset)))
+        await line_in(node.placement.log, "ready")
+        lease = await world.set_disk("n1", DiskRule(full=True))
+        await _order(node, "during")
+        return await lease.heal()
+
+    healed = in_watched_world(tmp_path, "fill_disk", scenario)
+    assert healed.hold is (InjectionStatus.INDETERMINATE if way else InjectionStatus.INSTALLED)
+    assert (way or "refused") in healed.proof
+
+
 ASKING = r"""
 import ctypes, os
 os.mkdir("sub")
@@ -167,6 +222,9 @@ def test_statfs_reports_no_free_space(tmp_path: Path, mark: str) -> None:
     # The queries above, the size, and the check for an overrun of the result buffer.
     assert (healed.hold, healed.data["asked"]) == (InjectionStatus.INSTALLED, 6)
     assert "found no free space" in healed.proof
+    assert healed.effect is not None
+    assert healed.effect.count == 0
+    assert "allow idle-faults" in healed.effect.summary
 
 
 async def _asked(node: Any, word: str) -> set[str]:
