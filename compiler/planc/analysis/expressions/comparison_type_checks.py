@@ -6,6 +6,7 @@ type would give a condition that is true or false by accident.
 """
 
 from planc import model as m
+from planc.analysis.expressions.request_values import check_request_value
 from planc.analysis.expressions.resolver_base import ResolverBase
 from planc.analysis.expressions.type_compatibility import describe_type, fits
 from planc.analysis.names.scope import Scope
@@ -33,6 +34,8 @@ def comparable(
         if resolved.type == "nothing":
             report_nothing(resolver, syntax_node, scope)
             return False
+    if node.op in ("==", "!=", "in", "contains"):
+        _check_request_values(resolver, node.op, left, right, scope)
     if not _compatible(left.type, right.type) and not isinstance(right, m.ListOf):
         return True  # Both types are static, so the operator's own check reports the mismatch.
     kinds = [_inferred_type(syntax_node, resolved, scope) for syntax_node, resolved in sides]
@@ -49,6 +52,16 @@ def comparable(
         )
         return False
     return True
+
+
+def _check_request_values(
+    resolver: ResolverBase, op: str, left: m.Expression, right: m.Expression, scope: Scope
+) -> None:
+    # A search may be for a part of a string, unless it is in a list.
+    container = resolver.names.value_of(right if op == "in" else left)
+    if op in ("==", "!=") or isinstance(container, m.ListOf):
+        check_request_value(resolver, left, right, scope)
+        check_request_value(resolver, right, left, scope)
 
 
 def report_nothing(resolver: ResolverBase, node: n.Expr, scope: Scope) -> None:

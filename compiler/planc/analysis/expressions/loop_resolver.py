@@ -4,6 +4,7 @@ from planc import model as m
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.node_types import list_type
 from planc.analysis.expressions.operator_type_rules import condition
+from planc.analysis.expressions.request_values import owner_of_requests
 from planc.analysis.expressions.resolver_base import ResolverBase
 from planc.analysis.expressions.type_compatibility import COMPUTABLE, describe_type, fits
 from planc.analysis.names.scope import Local, Means, Scope
@@ -50,11 +51,14 @@ def element_type(values: m.Expression) -> str:
     return "any"
 
 
-def item_of(values: m.Expression, means: Means, name: n.Name) -> Local:
+def item_of(
+    resolver: ResolverBase, values: m.Expression, means: Means, name: n.Name, scope: Scope
+) -> Local:
     """Describe the item of a loop. The checks of nodes treat it as the first of its set."""
     kind = element_type(values)
     one = m.Apply(span=name.span, type="nodes", function="first", arguments=(values,))
-    return Local(means, kind, name.span, value=one if kind == "nodes" else None)
+    owner = owner_of_requests(resolver, values, scope)
+    return Local(means, kind, name.span, value=one if kind == "nodes" else None, request_of=owner)
 
 
 def loop_names(name: n.Name, local: Local) -> dict[str, Local]:
@@ -94,7 +98,8 @@ def comprehension(
     for loop in node.loops:
         values = loop_values(resolver, loop.values, scope)
         check_unpacking(resolver, loop.name, values)
-        scope = scope.inner(loop_names(loop.name, item_of(values, "item", loop.name)))
+        local = item_of(resolver, values, "item", loop.name, scope)
+        scope = scope.inner(loop_names(loop.name, local))
         tests = (condition(resolver, e, scope, "the condition after `if`") for e in loop.conditions)
         loops.append(
             m.ItemLoop(span=loop.span, name=loop.name.id, values=values, conditions=tuple(tests))

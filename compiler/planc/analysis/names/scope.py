@@ -57,6 +57,8 @@ class Local:
     """The name of the record of which it is a field, as `code` is after `has` in a flow."""
     part_of: n.Unpacking | None = None
     """The names after `for` among which it is one."""
+    request_of: m.Reference | None = None
+    """The mock or the workload, if it is the name of a loop over its requests."""
 
 
 @dataclass(slots=True)

@@ -426,7 +426,10 @@ class StatementResolver:
         self.variables.check_hiding(name, scope)
         if resolved is None:
             check_unpacking(self.resolver, name, found)
-        local = Local("loop", "any", name.span) if resolved else item_of(found, "loop", name)
+        if resolved:
+            local = Local("loop", "any", name.span)
+        else:
+            local = item_of(self.resolver, found, "loop", name, scope)
         inner = scope.inner(loop_names(name, local))
         return m.For(
             span=node.span,
