@@ -784,7 +784,7 @@ def test_a_reply_that_does_not_match_its_steps_is_inconclusive(name: str, reply:
     assert "one item for each step" in unmatched.measured
 
 
-def test_an_anomaly_stands_beside_a_reply_that_does_not_match() -> None:
+def test_an_anomaly_fails_despite_a_reply_that_does_not_match() -> None:
     skew = [
         txn(at, [["r", read, []], ["append", key, 1]])
         for at, (read, key) in enumerate(["xy", "yx"])
