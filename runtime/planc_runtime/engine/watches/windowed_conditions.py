@@ -17,6 +17,7 @@ from planc_runtime.plan.functions.builtin_functions import CountBy
 from planc_runtime.plan.statements.expectations import HistoryOf, RequestsOf
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.nodeset import NodeSet
+lazy from planc_runtime.plan.expressions.empty_lists import vacuous_part
 
 
 async def condition_in_window(
@@ -48,10 +49,14 @@ async def condition_in_window(
     if not any(isinstance(part, HistoryOf | RequestsOf) for part in subexpressions(condition)):
         claim = await check_now()
         return claim if is_open else InWindow(claim, window)
+    scope = context.scope(names={"history": inside})
     try:
-        holds = await evaluate(condition, context.scope(names={"history": inside}))
+        holds = await evaluate(condition, scope)
     except Missing as missing:
         return Looked(Look(None, evidence=(missing.message,)), wanted=wanted)
+    if holds and (part := vacuous_part(condition, scope)):
+        reason = f"`{part}` checked nothing, because its list was empty {window}; widen the window"
+        return Seen(Verdict(Result.INCONCLUSIVE, reason, wanted))
     seen = f"it {'holds' if holds else 'does not hold'} for the {len(inside):,} operations {window}"
     return InWindow(Looked(Look(bool(holds), (seen,)), wanted=wanted), window)
 

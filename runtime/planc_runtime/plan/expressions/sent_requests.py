@@ -74,7 +74,9 @@ class RequestCollector:
         The history does not say which client has sent a request, if the runs had different ones.
         """
         # The operations of other processes are merged into the history by their times.
-        if self._seen and history[self._seen - 1] is not self._last_seen:
+        # A window gives only a part of the history, which may be shorter than the last one.
+        is_shorter = len(history) < self._seen
+        if is_shorter or (self._seen and history[self._seen - 1] is not self._last_seen):
             self._seen, self._own, self._in_flight = 0, [], {}
         for position in [at for at, each in self._in_flight.items() if each.ended >= 0]:
             self._own[position] = self._in_flight.pop(position)
