@@ -169,9 +169,9 @@ async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> No
     # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
-    # > expect error rate < 10%
+    # > expect error rate < 20%
     # facts: expectation, measure=error rate
-    await s.expect(planc.error_rate() < planc.quantity("10%"))
+    await s.expect(planc.error_rate() < planc.quantity("20%"))
 
     # > expect recovery after each fault < 3s
     # facts: expectation, measure=recovery

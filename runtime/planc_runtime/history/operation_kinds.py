@@ -39,6 +39,12 @@ AT_FOLLOWER = "at_follower"
 """True for such a final read at a node of the load. That node may lag, but must keep the data."""
 REJECTED_SESSION = "rejected_session"
 """True for a request that was sent again after a new login, unless the client accepts that."""
+ATTEMPTS = "attempts"
+"""The refusals that a request got before its last attempt, by node and reply class."""
+REFUSED_BY_ALL = "refused_by_all"
+"""True for a request that planc tried again after every node had refused it."""
+RETRY_MARKS = (REJECTED_SESSION, REFUSED_BY_ALL)
+"""The marks of a request that was not served, whatever planc's own retry got. Its flow has them."""
 FORGOTTEN = "forgotten"
 """True for a read that found no key, although a write of that key had been acknowledged."""
 CONNECT, DELIVERY, END = "connect", "delivery", "end"
@@ -63,8 +69,9 @@ def is_probe(operation: Operation) -> bool:
     return PROBE_OF in operation.extra
 
 
-def needed_login(operation: Operation) -> bool:
-    return REJECTED_SESSION in operation.extra
+def needed_retry(operation: Operation) -> bool:
+    """Return whether a request would have failed without a new login or a new round of nodes."""
+    return bool(operation.extra) and any(mark in operation.extra for mark in RETRY_MARKS)
 
 
 def checked_operations(operations: list[Operation]) -> list[Operation]:

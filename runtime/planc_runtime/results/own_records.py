@@ -21,12 +21,12 @@ WORD_FIELDS = frozenset((
 ))  # fmt: skip
 """Fields that have only planc's words. A test compares them with the types of the records."""
 NAME_FIELDS = frozenset((
-    "address", "at_follower", "catches", "claims_errors", "claims_outage", "client", "cluster",
-    "clusters", "condition", "covers", "f", "first_claims", "folder", "from", "id", "invariants",
-    "key_name", "killed_nodes", "leaders", "line", "log", "measure", "mode", "model", "name",
-    "names", "node", "nodes", "of", "other_names", "outage_of", "outages", "outcome", "pairs",
-    "passed_on", "plan", "planted", "probe_of", "reports", "service", "short_names", "source",
-    "state", "statements", "suite", "tags", "targets", "test", "to", "unflushed_clusters",
+    "address", "at_follower", "attempts", "catches", "claims_errors", "claims_outage", "client",
+    "cluster", "clusters", "condition", "covers", "f", "first_claims", "folder", "from", "id",
+    "invariants", "key_name", "killed_nodes", "leaders", "line", "log", "measure", "mode", "model",
+    "name", "names", "node", "nodes", "of", "other_names", "outage_of", "outages", "outcome",
+    "pairs", "passed_on", "plan", "planted", "probe_of", "reports", "service", "short_names",
+    "source", "state", "statements", "suite", "tags", "targets", "test", "to", "unflushed_clusters",
     "workload",
 ))  # fmt: skip
 """Fields by which records refer to each other and to files. Some also hold a sentence."""

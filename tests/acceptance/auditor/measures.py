@@ -91,7 +91,7 @@ def _values(measure, operations, excuses, passed):
     served = [each for each in operations if is_served(each, excuses)]
     match measure:
         case "availability" | "error rate":
-            share = sum(not each.needed_login for each in served) / len(operations)
+            share = sum(not each.needed_retry for each in served) / len(operations)
             return (share if measure == "availability" else 1 - share,) * 2
         case "throughput":
             return _rate(len(served), operations, passed)

@@ -43,7 +43,7 @@ class Operation:
         is_indirect = self.kind == "flow" or self.verb in ("dequeue", "pop")
         self.names_something = bool(self.arguments) or is_indirect
         """Only such a request can find something absent."""
-        self.needed_login = "rejected_session" in self.extra
+        self.needed_retry = "rejected_session" in self.extra or "refused_by_all" in self.extra
         self.is_forgotten = "forgotten" in self.extra
         """Whether it found no key, although that had been written."""
         self._roles = roles.split(", ") if "means" in fields else None

@@ -30,7 +30,8 @@ MEASURES = tuple(label for label in MEASURES_BY_LABEL if label != METRIC)
 """The names that `measure` accepts. Metrics have their own entry point, `of_metric`."""
 _NAMES_BY_FORM = {row.form: label for label, row in MEASURES_BY_LABEL.items()}
 _PER_NODE_MEASURE = "share of requests"
-_SHARES_OF_ERRORS = ("availability", "error rate")
+_COUNTS = ("availability", "error rate", "throughput", "goodput", "throughput in bytes")
+"""The measures that count requests. The others time them, and a retry does end a wait."""
 
 
 def measure(
@@ -94,7 +95,7 @@ def counted(name: str, operations: Iterable[Operation], of: str | None) -> list[
         if (o.f != "final_read" or o.workload) and function in (None, o.f)
         if not o.extra or kind_of(o) != left_out
     ]
-    return with_first_answers(chosen) if name in _SHARES_OF_ERRORS else chosen
+    return with_first_answers(chosen) if name in _COUNTS else chosen
 
 
 def sampled(

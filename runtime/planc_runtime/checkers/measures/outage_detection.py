@@ -18,6 +18,7 @@ from planc_runtime.checkers.measures.sample_filtering_and_reclassification impor
     stall_threshold,
 )
 from planc_runtime.history import Operation, Outcome, Timeline
+from planc_runtime.history.operation_kinds import REFUSED_BY_ALL
 from planc_runtime.history.windows import Load
 from planc_runtime.interfaces.reply_class import ReplyClass
 
@@ -96,7 +97,7 @@ class Service:
         due = self.operations[bisect_left(self._due, start) : bisect_right(self._due, end)]
         failed = (each for each in due if id(each) in errors)
         for count, group in groupby(failed, lambda o: bisect_right(self._served, o.intended)):
-            nodes = {each.display_node for each in group}
+            nodes = {None if REFUSED_BY_ALL in o.extra else o.display_node for o in group}
             # After the last answer, the node that gave it stands for the next one.
             serving = self._serving[min(count, len(self._serving) - 1)] if self._serving else None
             if serving is None or not nodes.isdisjoint((serving, None)):

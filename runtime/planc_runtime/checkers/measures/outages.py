@@ -27,7 +27,7 @@ from planc_runtime.checkers.measures.sample_filtering_and_reclassification impor
 from planc_runtime.checkers.measures.stream_outages import stream_outages
 from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history import FaultWindow, History, Intervals, Operation, Timeline, WindowKind
-from planc_runtime.history.operation_kinds import needed_login
+from planc_runtime.history.operation_kinds import needed_retry
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.unit_formatting import show
 from planc_vocabulary.result_kinds import PERIOD
@@ -257,7 +257,7 @@ def _is_error(operation: Operation, spans: Intervals, fault_starts: Sequence[flo
     sent, ended = operation.intended, operation.completed
     if ended is None or operation.reply_class is ReplyClass.ABORTED:
         return False
-    if operation.served and not needed_login(operation):
+    if operation.served and not needed_retry(operation):
         return False
     is_overtaken = bisect_right(fault_starts, sent) < bisect_right(fault_starts, ended)
     return not is_overtaken or spans.covers(operation)

@@ -9,7 +9,7 @@ from statistics import median
 
 from planc_runtime.history import History, Intervals, Operation, Outcome, Timeline, Window
 from planc_runtime.history.http_not_found import is_assumed_absent
-from planc_runtime.history.operation_kinds import needed_login
+from planc_runtime.history.operation_kinds import REFUSED_BY_ALL, needed_retry
 from planc_runtime.interfaces.reply_class import DECLINED, ReplyClass
 from planc_vocabulary.operation_verbs import canonical_verb
 
@@ -22,6 +22,7 @@ DOUBTFUL_REFUSALS = (
     " `absent on`, and an expected redirect with `ok on`"
 )
 _REJECTED_SESSION = "session rejected, and served only after a new login; `ok on 401` accepts that"
+_REFUSED_BY_ALL = "refused by every node, and answered only when planc tried again"
 LATE = "not answered inside the window"
 _UNCONDITIONAL = frozenset({"read", "write", "add", "append", "increment", "enqueue", "push"})
 """Verbs that have no precondition. A healthy service may refuse every cas, but not every write."""
@@ -44,18 +45,18 @@ def stall_threshold(operations: Iterable[Operation]) -> float:
 
 
 def with_first_answers(operations: list[Operation]) -> list[Operation]:
-    """Return the operations with an error in place of each answer that needed a new login.
+    """Return the operations with an error in place of each answer that needed planc's retry.
 
-    The history has the second answer, because that says what became of the data.
+    The history has the last answer, because that says what became of the data.
     """
-    return [
-        replace(
-            o, outcome=Outcome.FAIL, error=_REJECTED_SESSION, error_class=ReplyClass.ERROR, own=None
-        )
-        if o.extra and needed_login(o) and o.served
-        else o
-        for o in operations
-    ]
+    return [_unserved(o) if o.extra and needed_retry(o) and o.served else o for o in operations]
+
+
+def _unserved(retried: Operation) -> Operation:
+    error = _REFUSED_BY_ALL if REFUSED_BY_ALL in retried.extra else _REJECTED_SESSION
+    return replace(
+        retried, outcome=Outcome.FAIL, error=error, error_class=ReplyClass.ERROR, own=None
+    )
 
 
 def without_doubtful_refusals(

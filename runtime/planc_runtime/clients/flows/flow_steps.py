@@ -35,7 +35,7 @@ from planc_runtime.history.operation_kinds import (
     EXPECT,
     MISSED_BLOCK,
     PASSED,
-    REJECTED_SESSION,
+    RETRY_MARKS,
     STOPPED_AT,
     WITNESS,
 )
@@ -90,7 +90,7 @@ class FlowRun:
     position: int = 0
     _node: str | None = None
     _changed: bool = False
-    _needed_login: bool = False
+    _retry_marks: dict[str, bool] = field(default_factory=dict)
     _unconfirmed: Reply | None = None
     _loop_times: dict[int, tuple[float, float]] = field(default_factory=dict)
     """The end and the seconds of each running loop that has a time."""
@@ -123,8 +123,8 @@ class FlowRun:
             previous, self.position = position, result
         else:
             reply = _completed(self.operation, self.names, self._node, self._unconfirmed)
-        if self._needed_login:
-            reply = _with_extra(reply, {REJECTED_SESSION: True})
+        if self._retry_marks:
+            reply = _with_extra(reply, self._retry_marks)
         if checkpoints is None:
             return reply
         return _with_extra(reply, {PASSED: sorted(passed), CHECKPOINTS: list(saved.items())})
@@ -174,14 +174,14 @@ class FlowRun:
         if times:
             reply, held, effect = yield from _poll(request, *times, self.names, self.clock)
             self._changed = self._changed or effect
-            self._needed_login |= REJECTED_SESSION in (reply.extra or ())
+            self._keep_retry_marks(reply)
             if not held:
                 return _gave_up(operation, step, times[1], reply, self._changed)
             is_error = step.use.is_checked and reply.reply_class not in _CONTINUES
             self._unconfirmed = None
         else:
             reply = yield request
-            self._needed_login |= REJECTED_SESSION in (reply.extra or ())
+            self._keep_retry_marks(reply)
             is_error = reply.outcome is not Outcome.OK and reply.reply_class not in _CONTINUES
             if is_error and not step.use.goes_on_after(reply):
                 return _stopped(operation, step, reply, self._changed, first=not self.position)
@@ -202,6 +202,10 @@ class FlowRun:
             if CELL_TEXTS in self.names:
                 self._keep_texts(step.name, None)
         return self.position + 1
+
+    def _keep_retry_marks(self, reply: Reply) -> None:
+        if reply.extra:
+            self._retry_marks |= {mark: True for mark in RETRY_MARKS if mark in reply.extra}
 
     def _compute(self, step: CheckStep | LetStep | HeadStep | EndStep) -> int | Reply:
         following = self.position + 1

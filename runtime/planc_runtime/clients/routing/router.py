@@ -16,6 +16,7 @@ from planc_runtime.clients.errors import HungUp, NoResponse, NotSent, ReplyTooLa
 from planc_runtime.clients.http import redirects
 from planc_runtime.clients.outcome import reply_for_error
 from planc_runtime.clients.request_text import operation_text
+from planc_runtime.clients.routing.attempts import Attempts
 from planc_runtime.clients.routing.fast_path_sender import Sender
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.tcp.connection import TcpConnection
@@ -195,6 +196,8 @@ class RoutedConnection:
         """
         last = Reply(Outcome.FAIL, error="no primary", error_class=ReplyClass.ERROR)
         login_failure: Reply | None = None
+        attempts = Attempts()
+        previous: tuple[Reply, float] | None = None
         for tries in range(1, 1_000_000):
             endpoint = self._endpoints[self.at]
             if self._avoids(endpoint) and not (sent and tries == 1):
@@ -202,7 +205,11 @@ class RoutedConnection:
             else:
                 if self._misdirected(last):
                     self._spec.added[Added.RESENT] += 1
+                if previous is not None:
+                    attempts.add(*previous)
+                began = self._clock()
                 last, can_retry = await self._try_node(endpoint, operation_spec, scope, deadline)
+                previous = last, began
                 if self._spec.passed_on is not None and (can_retry or last.node != endpoint.node):
                     self._spec.passed_on.add((endpoint.node, round(self._clock(), 1)))
             if last.reply_class is ReplyClass.LOGIN_FAILED:
@@ -216,7 +223,9 @@ class RoutedConnection:
             if tries % len(self._endpoints) == 0:
                 if self._permanent or self._clock() + PAUSE >= deadline:
                     break
+                attempts.is_refused_by_all = True
                 await asyncio.sleep(PAUSE)
+        attempts.note_in(last)
         return self._noted(last, operation_spec, scope, endpoint)
 
     async def close(self) -> None:
