@@ -211,6 +211,7 @@ async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
     covers=["byz-too-many"],
     catches=["waits_for_all"],
     timeout=60.0,
+    allows=[planc.allow("outage")],
     user_code=["agreement:contradictions", pbft.registers],
 )
 async def test_two_equivocating_replicas_of_four_break_agreement(
@@ -286,6 +287,7 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
     clusters=[ledger],
     covers=["byz-too-many"],
     timeout=60.0,
+    allows=[planc.allow("outage")],
     user_code=[pbft.registers],
 )
 async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(

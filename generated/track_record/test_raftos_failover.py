@@ -46,6 +46,7 @@ traffic = planc.workload(
     seed=2,
     simulator=14,
     only_on=["sim"],
+    allows=[planc.allow("outage", of="write")],
 )
 async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
 

@@ -83,13 +83,13 @@ DECLINED_FLOW = ExcuseRule(
     "flow",
     "{count} stopped early at a request that the application declined",
 )
-LIMITED_ERRORS = ExcuseRule(
-    "limited errors",
-    "A flow may miss a `within` or stop at an error if a limit on `availability` or `error rate` "
-    "counts it. Most flows must still get through.",
+ALLOWED_STOPS = ExcuseRule(
+    "allowed stops",
+    "With `allow stopped-flows`, a flow may miss a `within` or stop at an error. Most flows must "
+    "still get through.",
     "`expect error rate == 0%`",
     "flow",
-    "{count} stopped without a fault, which only the limit on errors judges",
+    "{count} stopped without a fault, which `allow stopped-flows` accepts",
 )
 RIVAL_FLOW = ExcuseRule(
     "rival flow",

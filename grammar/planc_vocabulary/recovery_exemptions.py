@@ -29,7 +29,7 @@ class Scope(StrEnum):
 
     CALLERS = "that node and its callers"
     CHANGES = "the changes on that node and its callers, if another operation works"
-    MEASURED = "the workloads and operations that it measures"
+    NAMED = "the workloads and operations that the line covers"
     FAULT = "that fault"
     OPERATION = "that operation"
     TEST = "that test"
@@ -97,20 +97,13 @@ EXITED = Exemption(
     Scope.CALLERS,
     _LOADS | {Checked.FLOW},
 )
-EXPECTED_BY_STEP = Exemption(
-    "expected by a step",
-    "After the heal, the last `call` or `http` of its kind gets a server error other than 501, "
-    "no answer, or the same refusal as the load.",
-    "{line} expects an outage",
-    Scope.CALLERS,
-    _PLANNED,
-)
-EXPECTED_BY_MEASURE = Exemption(
-    "expected by a measure",
-    "A recovery would violate a measure, such as `availability after heal == 0%`.",
-    "{line} expects an outage",
-    Scope.MEASURED,
-    _PLANNED,
+ALLOWED = Exemption(
+    "allowed outage",
+    "The scenario says `allow outage`.",
+    "the scenario says `{line}`",
+    Scope.NAMED,
+    _LOADS,
+    concerns=Has.FAULT | Has.STRESS,
 )
 RESTARTED = Exemption(
     "later restart",
@@ -147,8 +140,8 @@ THROTTLED = Exemption(
 )
 DEPENDS_ON_STATE = Exemption(
     "depends on state",
-    "A change that may be refused, such as `acquire`, `enqueue` or `cas`, is refused or blocks "
-    "while another operation works.",
+    "An operation that may block, such as `acquire`, or a change that often failed before the "
+    "faults too, such as `cas`, is refused or blocks while another operation works.",
     "it may block or be refused in a healthy service",
     Scope.OPERATION,
     _LOADS,
@@ -156,8 +149,9 @@ DEPENDS_ON_STATE = Exemption(
 )
 FINDS_NOTHING = Exemption(
     "finds nothing",
-    "An operation ends with only 404, and has arguments or also got 404 before the faults. An "
-    "earlier 404 does not count if its key was also found, and no other operation changes data.",
+    "An operation ends with only 404, and has arguments or also got 404 before the faults. A "
+    "change that mostly succeeded before them must succeed again. An earlier 404 does not count if "
+    "its key was also found, and no other operation changes data.",
     "it now finds nothing, which shows a loss only to a check of the data",
     Scope.OPERATION,
     _LOADS,
@@ -215,8 +209,7 @@ EXEMPTIONS = (
     SYNC_IN_DOUBT,
     EXHAUSTED,
     EXITED,
-    EXPECTED_BY_STEP,
-    EXPECTED_BY_MEASURE,
+    ALLOWED,
     RESTARTED,
     NEVER_WORKED,
     USED_UP,

@@ -108,7 +108,7 @@ module.exports = grammar({
 
     let: $ => seq('let', $.name, '=', choice($._expr, $._asking, $._qualified_call)),
 
-    allow: $ => seq('allow', $.id, $.text),
+    allow: $ => seq('allow', $.id, optional(seq('of', $.name)), optional(seq('on', $.plain)), $.text),
 
     service: $ => seq('service', $.name, '{', items($, $._service_item), '}'),
 

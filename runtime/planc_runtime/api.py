@@ -194,6 +194,7 @@ from planc_runtime.plan.modules.library_loader import library as library
 from planc_runtime.plan.scenario import Runner, ScenarioDeclaration
 from planc_runtime.plan.scenario import Scenario as Scenario
 from planc_runtime.plan.scenario import Timeline as Timeline
+from planc_runtime.plan.scenario import allow as allow
 from planc_runtime.plan.scenario import cases as cases
 from planc_runtime.plan.scenario import for_values as for_values
 from planc_runtime.plan.scenario import marked_row as marked_row

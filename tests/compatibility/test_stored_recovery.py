@@ -50,6 +50,9 @@ FAILURE_TEXTS = {
     "twelfth_release": ("n1 was the leader", "stale on n1, while n2 has it"),
     "thirteenth_release": ("n1 was the leader", "value was 1"),
 }
+_EXPECTED = 'scenario "an outage is expected" {\n'
+UPGRADE = (_EXPECTED, _EXPECTED + '  allow outage "the store is ruined"\n')
+"""Up to 0.12.0, an expectation could state an outage."""
 REPORTS = Path("stored/recovery_reports")
 SCENARIOS = Path("recovery/stores/scenarios")
 
@@ -78,6 +81,8 @@ def test_the_scenarios_keep_their_verdicts(
 ) -> None:
     monkeypatch.chdir(project)
     if module == "recompiled":
+        plan = project / "plans/recovery/stores.plan"
+        plan.write_text(plan.read_text("utf-8").replace(*UPGRADE), "utf-8")
         assert main(["compile"]) == 0
     options = ("--planc-seed", "5", "generated/recovery")
 

@@ -254,6 +254,8 @@ class _PlanModule(ModuleBuilder):
         if reasons := marked_reasons(self.plan, node):
             arguments.append(keyword("known_bugs", strings(tuple(reasons))))
         arguments += constants({"idle_faults": node.allows_idle_faults or None})
+        if allows := [_allow(each) for each in node.allows_of_requests]:
+            arguments.append(keyword("allows", List(positional(*allows))))
         if units := units_of(node):
             named = [entry(parameters[name], Constant(unit)) for name, unit in units.items()]
             arguments.append(keyword("units", Dict(tuple(named))))
@@ -330,6 +332,11 @@ def signature(head: str, parameters: list[str], returns: str) -> list[str]:
     if fits(line) or not parameters:
         return [line]
     return [f"{head}(", *(f"    {each}," for each in parameters), f") -> {returns}:"]
+
+
+def _allow(line: m.Suppression) -> Code:
+    scope = constants({"of": line.operation, "on": line.workload})
+    return planc("allow", Constant(line.rule), *scope)
 
 
 def _origin_of_seed(plan: m.Plan, scenario: m.Scenario) -> int | None:

@@ -55,7 +55,7 @@ PLANC = frozenset(
         "variable", "block", "invoke", "argument", "choice", "once",
         "history", "no_acknowledged_write_is_lost", "some_acknowledged_write_is_lost",
         "appears", "agrees", "operations_of", "explored", "known_harm", "explored_expect",
-        "allowed_harm", "no_advisory", "declared_job",
+        "allow", "allowed_harm", "no_advisory", "declared_job",
         "on_nodes", "watched", "requests_of", "period", "edge",
         "near", "levels_off", "not_slower_than_baseline",
         "no_log_line_matches", "reached", "metrics", "tls", "token",

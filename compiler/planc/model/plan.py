@@ -7,6 +7,7 @@ from planc.model.base import Item, Part
 from planc.model.declarations import AnyDeclaration, Cluster, Mock
 from planc.model.expressions import Expression
 from planc.model.statements import Statement
+from planc_vocabulary.allowances import OF_REQUESTS, Allowance
 
 
 class StoredRow(Part):
@@ -46,7 +47,7 @@ WORKER_NOT_STARTED = "worker-not-started"
 """The name of a warning of the compiler, which an `allow` in a scenario accepts."""
 IDLE_FAULTS = "idle-faults"
 """The name after `allow` that concerns the verdict, and is not a lint rule."""
-OF_SCENARIOS = (IDLE_FAULTS, WORKER_NOT_STARTED)
+OF_SCENARIOS = (IDLE_FAULTS, WORKER_NOT_STARTED, *OF_REQUESTS)
 """What an `allow` accepts only in a scenario, besides the lint rules."""
 ACCEPTED_CHANGE = re.compile(r"change(?:-[0-9a-f]{10})+")
 """The rule of an `allow` that accepts changes of `planc diff`, with one digest for each."""
@@ -54,10 +55,16 @@ ACCEPTED_CHANGE = re.compile(r"change(?:-[0-9a-f]{10})+")
 
 
 class Suppression(Item):
-    """`allow RULE "reason"`: a suppression of a lint finding."""
+    """`allow RULE "reason"`, which accepts a lint finding or a result."""
 
     rule: str
     reason: str
+    operation: str | None = None
+    workload: str | None = None
+
+    @property
+    def allowance(self) -> Allowance:
+        return Allowance(self.rule, self.operation, self.workload)
 
 
 class TitledPart(Item):
@@ -106,6 +113,11 @@ class Scenario(Item):
     def allows_idle_faults(self) -> bool:
         """Whether it can pass although a fault was applied without having an effect."""
         return any(each.rule == IDLE_FAULTS for each in self.allows)
+
+    @property
+    def allows_of_requests(self) -> list[Suppression]:
+        """The lines that accept an outage or stopped flows."""
+        return [each for each in self.allows if each.rule in OF_REQUESTS]
 
 
 class Library(Part):

@@ -1039,6 +1039,8 @@ class Cases(Node):
 
 class Allow(Node):
     rule: Name
+    operation: Name | None
+    workload: Name | None
     reason: Text
 
 

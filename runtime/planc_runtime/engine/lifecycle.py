@@ -235,8 +235,6 @@ class Lifecycle:
                 await self.interpreter.explain_failed_step()
             raise
         await self.interpreter.end_body()
-        for look_again in self.recorder.notes.provisional:
-            look_again()
 
     async def _run_and_settle(self, parameters: Mapping[str, Any]) -> None:
         """A step that fails must not keep the lines above it from their results."""

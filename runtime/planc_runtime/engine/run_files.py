@@ -39,7 +39,7 @@ def write_run(
         if not (options.verdict_only and summary.verdict is ScenarioVerdict.PASSED):
             write_record(notes.run_results.record, folder)
     # The notes outlive the run, and must not keep its history in memory.
-    notes.run_results, notes.provisional = RunResults(), []
+    notes.run_results = RunResults()
     was_masked = mask_run(folder, notes)
     if coverage is not None:
         # The record has no secrets, and a redacted path would no longer name its file.

@@ -24,6 +24,7 @@ from planc_runtime.plan.values.excerpts import redacted
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.time_use import TimeUse
 from planc_vocabulary.additions import Added
+from planc_vocabulary.allowances import Allowance
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
 
@@ -113,6 +114,9 @@ class ScenarioConfig:
     @property
     def strategy(self) -> Strategy:
         return self.options.strategy
+
+    def line_allowing(self, wanted: Allowance) -> Allowance | None:
+        return next((each for each in self.declaration.allows if each.covers(wanted)), None)
 
     @property
     def is_aimed(self) -> bool:

@@ -37,6 +37,7 @@ from planc_runtime.plan.scenario_requirements import ScenarioRequirements, requi
 from planc_runtime.plan.statements.actions import Action
 from planc_runtime.plan.statements.variables import Variable
 from planc_runtime.plan.values.scope import Scope
+from planc_vocabulary.allowances import Allowance
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
 lazy from planc_runtime.plan.modules.bytecode_facts import (
@@ -80,6 +81,7 @@ class ScenarioDeclaration:
     simulator: int | None = None
     idle_faults: bool = False
     """True if a fault without an effect does not make the scenario inconclusive."""
+    allows: tuple[Allowance, ...] = ()
     fault_targets: Mapping[str, Sequence[str]] = field(default_factory=dict)
     """See `scenario`."""
     stress: bool | None = None
@@ -360,6 +362,11 @@ PARAMETERS = "planc_parameters"
 DECLARATION = "planc_scenario"
 
 
+def allow(rule: str, *, of: str | None = None, on: str | None = None) -> Allowance:
+    """Accept an "outage" or "stopped-flows", or only those of one operation or workload."""
+    return Allowance(rule, of, on)
+
+
 def scenario(
     plan: Plan,
     title: Any,
@@ -380,6 +387,7 @@ def scenario(
     known_bugs: Sequence[str] = (),
     mortal: bool = False,
     idle_faults: bool = False,
+    allows: Sequence[Allowance] = (),
     units: Mapping[str, str] | None = None,
     user_code: Sequence[str | Client] = (),
     fault_targets: Mapping[str, Sequence[str]] | None = None,
@@ -421,6 +429,7 @@ def scenario(
             known_bugs=tuple(known_bugs),
             mortal=mortal,
             idle_faults=idle_faults,
+            allows=tuple(allows),
             parameters=getattr(body, PARAMETERS, ()),
             units=units or {},
             location=location,

@@ -16,8 +16,7 @@ _RECOVERY_EXEMPTIONS = (
     "sync in doubt",
     "exhausted node",
     "exited node",
-    "expected by a step",
-    "expected by a measure",
+    "allowed outage",
     "later restart",
     "never worked",
     "used up",
@@ -124,7 +123,7 @@ def flows_kept_their_promises(record):
             excuses = ("rival flow",) if record.summary["run"] == "stress" else ()
             yield Contradiction(f"{each} broke an `expect` of its flow", excuses)
         elif each.kind == "flow" and each.reply_class == "missed_deadline":
-            excuses = ["limited errors", "rival flow", "nothing to take"]
+            excuses = ["allowed stops", "rival flow", "nothing to take"]
             if each.completed >= first_fault:
                 excuses.append("flow under a fault")
             yield Contradiction(f"{each} missed its `within`", excuses)

@@ -94,13 +94,14 @@ ERRORS = {
     "only one node": ("ruined", CRASH, 2, "failed"),
     "slow recovery": ("warms_up", CRASH, 1, "passed"),
     "slow after the load": ("warms_up", ENDS_AT_HEAL, 1, "passed"),
-    "claimed": ("ruined", f"{CRASH}\n expect availability after heal == 0%", 1, "passed"),
-    "claimed for the run": ("ruined", f"{CRASH}\n expect error rate > 60%", 1, "passed"),
-    "claimed by a call": (
+    "allowed": ("ruined", f'{CRASH}\n allow outage "it is ruined"', 1, "passed"),
+    "measured": ("ruined", f"{CRASH}\n expect availability after heal == 0%", 1, "failed"),
+    "measured for the run": ("ruined", f"{CRASH}\n expect error rate > 60%", 1, "failed"),
+    "seen by a call": (
         "ruined",
         f'{CRASH}\n expect call api.read("k") has code == 500',
         1,
-        "passed",
+        "failed",
     ),
     "damaged": ("ruined", DAMAGE, 1, "passed"),
     "left down": ("ruined", LEFT_DOWN, 1, "failed"),
@@ -139,7 +140,7 @@ def test_the_advice_accepts_the_outage(tmp_path, behaviour, nodes):
     summary = run_plan(tmp_path, text.replace("$expectations", advice)).summary
 
     assert summary.verdict == "passed", summary.because
-    assert any("expects an outage" in each.text for each in summary.excuses)
+    assert any("says `allow outage" in each.text for each in summary.excuses)
 
 
 def test_an_operation_that_is_first_sent_after_a_fault_cannot_pass_with_errors(tmp_path):

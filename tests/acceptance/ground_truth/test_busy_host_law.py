@@ -103,7 +103,12 @@ CHECKS = {
     "eventually": (EVENTUALLY, "total", "fails", "inconclusive"),
     "appears": (f"{ORDERS} {APPEARS} within 1s", "total", "loses", "inconclusive"),
     "agrees with": (f"{ORDERS} {AGREES} within 1s", "total", "loses", "inconclusive"),
-    "flows": ("run traffic for 2s\n expect availability > 90%", "order", "fails", "passed"),
+    "flows": (
+        'allow stopped-flows "a few"\n run traffic for 2s\n expect availability > 90%',
+        "order",
+        "fails",
+        "passed",
+    ),
     "recovery": (
         CRASH.format(15) + "expect recovery after each fault < 1200ms",
         "total", "fails_for_long", "inconclusive",

@@ -110,8 +110,8 @@ class TestAfterAStressRun:
         assert "ended early, because the stress run has failed" in outage(declared).measured
         assert declared.duration < 8
 
-    def test_an_outage_that_the_plan_expects_is_still_exempt(self, project):
-        case = Case("breaks=all", after="expect availability after heal == 0%")
+    def test_an_outage_that_the_plan_allows_is_still_exempt(self, project):
+        case = Case("breaks=all", after='allow outage "the store is ruined"')
 
         assert self.declared(project, case)[0].verdict == "passed"
 

@@ -176,11 +176,14 @@ CASES = {
     "a miss under a fault": (
         "run traffic for 5s { at 1s crash n1 for 1s }", "job", "", "passed", {"flow under a fault"}
     ),
-    "misses that a limit counts": (
-        RUN + "expect availability >= 50%", "job", "drops_jobs", "passed", {"limited errors"}
+    "allowed misses": (
+        RUN + 'allow stopped-flows of job "a few"', "job", "drops_jobs", "passed", {"allowed stops"}
     ),
-    "misses that a limit does not count": (
-        RUN + "expect availability of submit >= 50%", "job", "drops_jobs", "failed", set()
+    "misses of another operation": (
+        RUN + 'allow stopped-flows of submit "a few"', "job", "drops_jobs", "failed", set()
+    ),
+    "misses that a limit counts": (
+        RUN + "expect availability >= 50%", "job", "drops_jobs", "failed", set()
     ),
     "an empty queue": (RUN, "consume_next", "", "passed", {"nothing to take"}),
     "a part after a warm-up": (WARM_UP + EXPORTS, "home", "", "failed", set()),

@@ -78,6 +78,7 @@ def test_an_outage_lasts_until_subscribers_are_served(tmp_path, behaviour, verdi
     ids=["another operation", "another window", "within the limit", "a node that stays down"],
 )
 def test_subscribers_add_no_outage_that_they_did_not_have(tmp_path, behaviour, nodes, body):
+    body += '\n allow outage of feed "only the measure is under test"'
     template = plan("conditional", CLIENT, LOAD, body, nodes=nodes, declarations=FEED)
 
     found, reason = verdict_and_reason(tmp_path, template, behaviour)
@@ -85,3 +86,27 @@ def test_subscribers_add_no_outage_that_they_did_not_have(tmp_path, behaviour, n
     is_lost = behaviour == "never_resumes"
     assert found == ("inconclusive" if is_lost else "passed"), reason
     assert reason.startswith("1 subscriber lacked messages") == is_lost, reason
+
+
+RESTART = "run traffic for 3s { at 1s crash n1 for 500ms }\n"
+RETURNS = {
+    "healthy": ("healthy", RESTART, "passed"),
+    "refused": ("never_resumes", RESTART, "failed"),
+    "after the load": ("never_resumes", "run traffic for 1s\n restart n1", "failed"),
+    "healthy after the load": ("healthy", "run traffic for 1s\n restart n1", "passed"),
+    "allowed": ("never_resumes", RESTART + 'allow outage of feed on traffic "gone"', "passed"),
+    "another allowed": ("never_resumes", RESTART + 'allow outage of publish "gone"', "failed"),
+    "never healed": ("never_resumes", RESTART.replace("500ms", "good"), "passed"),
+}
+
+
+@pytest.mark.parametrize(("behaviour", "body", "verdict"), RETURNS.values(), ids=RETURNS)
+def test_a_node_must_accept_streams_again_although_another_does(tmp_path, behaviour, body, verdict):
+    load = LOAD.replace("10/s", "10/s\n nodes n2").replace("subscribers 1", "subscribers 2")
+    body += "\n expect ready(n2)"
+    template = plan("conditional", CLIENT, load, body, nodes=2, declarations=FEED)
+
+    found, reason = verdict_and_reason(tmp_path, template, behaviour)
+
+    assert found == verdict, reason
+    assert ("a subscription to `feed` on n1 still ends with" in reason) == (verdict == "failed")

@@ -32,12 +32,11 @@ WITH_WORKER = RUINED.plus(
 )
 """Only a flow may wait for a worker, and the mix has none."""
 EXIT = "at 3s call api.quit() on store.n2"
-EXPECTS_500 = 'expect call api.read("a") on store.{} has code == 500'
 SECOND_CRASH = "at 4500ms crash store.n1 for 100ms"
 CRASH_OF_N2 = "at 2s crash store.n2 for 500ms"
 FULL_DISK = "at 2s fill disk of store.n1 for 1s"
 FAILED_SYNCS = "at 1s fail fsync of store.{} for 500ms"
-BROKEN_WRITES = "expect availability of write after heal == 0%"
+ALLOW_WRITES = 'allow outage of write on traffic "the lock stays"'
 
 
 @dataclass(frozen=True)
@@ -104,31 +103,19 @@ EXAMPLES = {
         "",
         {"another node": MORTAL.plus(traits="breaks=all", timeline=EXIT)},
     ),
-    "expected by a step": Example(
-        table.EXPECTED_BY_STEP,
-        RUINED.plus(after=EXPECTS_500.format("n1")),
-        "recovery of store was not checked: {line} expects an outage",
-        "expect call",
+    "allowed outage": Example(
+        table.ALLOWED,
+        UNWRITABLE.plus(after=ALLOW_WRITES),
+        "recovery of `write` on store was not checked: "
+        "the scenario says `allow outage of write on traffic`",
+        "",
         {
-            "another node": PAIR.plus(
-                timeline="at 2s crash store.n2 for 500ms", after=EXPECTS_500.format("n2")
+            "another operation": RUINED.plus(after=ALLOW_WRITES),
+            "a measure": UNWRITABLE.plus(after="expect availability of write after heal == 0%"),
+            "a call": UNWRITABLE.plus(after='expect call api.write("a", 1) has latency < 1s'),
+            "a page": RUINED.plus(
+                after='expect http GET "{url(store.n1, http)}/status/503" has code == 503'
             ),
-            "before the fault": RUINED.plus(
-                before='expect http GET "{url(store.n1, http)}/status/500" has code == 500'
-            ),
-            "not implemented": RUINED.plus(
-                after='expect http GET "{url(store.n1, http)}/status/501" has code == 501'
-            ),
-        },
-    ),
-    "expected by a measure": Example(
-        table.EXPECTED_BY_MEASURE,
-        UNWRITABLE.plus(after=BROKEN_WRITES),
-        "recovery of `write` on store was not checked: {line} expects an outage",
-        "expect availability",
-        {
-            "another operation": RUINED.plus(after=BROKEN_WRITES),
-            "errors of the fault": RUINED.plus(after="expect availability during faults < 50%"),
         },
     ),
     "restarted": Example(
@@ -166,11 +153,12 @@ EXAMPLES = {
     ),
     "depends on the state": Example(
         table.DEPENDS_ON_STATE,
-        QUEUE.plus(traits="breaks=enqueue error=429"),
+        QUEUE.plus(traits="breaks=enqueue error=429 noise=random:50"),
         "recovery of `enqueue` on store was not checked: "
         "it may block or be refused in a healthy service",
         "",
         {
+            "it worked before": QUEUE.plus(traits="breaks=enqueue error=429"),
             "a server error": QUEUE.plus(traits="breaks=enqueue"),
             "all operations": QUEUE.plus(traits="breaks=all"),
             "another operation": replace(

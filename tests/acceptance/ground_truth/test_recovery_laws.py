@@ -194,11 +194,11 @@ ELSEWHERE = {
         "",
         {"after": 'crash other.n1\n expect call side.read("a") on other.n1 fails\n start other.n1'},
     ),
-    "an expected outage": (
+    "an allowed outage": (
         "breaks=all",
         {
             "timeline": "at 2s crash all of other for 500ms",
-            "after": "expect availability on bystanders after heal == 0%",
+            "after": 'allow outage on bystanders "it is ruined"',
         },
     ),
     "a crash": ("", {"timeline": RESTART}),
@@ -226,11 +226,8 @@ def test_a_change_that_concerns_only_another_cluster(project, rng, change, syste
     traits, lines = ELSEWHERE[change]
     case = with_other(drawn(system, rng), rng, traits, "mortal" * (change == "an exit"))
     case = replace(case.plus(**lines), before=IDLE)
-    # A skipped fault was not tested, and the window `after heal` is empty while a node is down.
-    is_skipped = change == "a trigger that never fires"
-    is_empty = (change, system) == ("an expected outage", "dependency left down")
-
-    check(project, system, case, lacks_evidence=is_skipped or is_empty)
+    # A skipped fault was not tested.
+    check(project, system, case, lacks_evidence=change == "a trigger that never fires")
 
 
 # --- law 3: another spelling of the error ---
@@ -354,8 +351,8 @@ WITH_ABSENCE = {
     "no roles": ("prompt", replace(STOPPED, service="")),
     "no failover": ("prompt", GROUP.plus(traits="group=primary", **ABSENCES["a retired leader"])),
     "no majority": ("prompt", STOPPED.plus(timeline="at 2s stop n2 for good")),
-    "a step expects it": (
-        "prompt", STOPPED.plus(after='expect call api.write("a", 1) on n1 has code == 500')
+    "a step sees it": (
+        "ruined", STOPPED.plus(after='expect call api.write("a", 1) on n1 has code == 500')
     ),
 }  # fmt: skip
 
@@ -446,10 +443,3 @@ def test_a_broken_key_passes_only_if_it_never_got_an_error(project, good, is_exp
     run = Case(f"breaks=key moment=requests:{good}", load=CLOSED_LOOP, seed=526).run(project)
 
     assert (run.exposed, has_not_recovered(run.summary)) == (is_exposed, is_exposed)
-
-
-def test_an_outage_is_expected_although_another_cluster_is_left_down(project, rng):
-    traits, lines = ELSEWHERE["an expected outage"]
-    case = with_other(HEALTHY["dependency left down"], rng, traits).plus(**lines)
-
-    check(project, "dependency left down", case, lacks_evidence=True)

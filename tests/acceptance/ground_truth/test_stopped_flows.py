@@ -18,15 +18,18 @@ CLIENT = """submit(v) POST "/submit" json { value: v } returns json.value
   }"""
 RUN = "run traffic for 3s"
 CRASH = "run traffic for 7s { at 1s crash n1 for 500ms }"
-TOLERANT = f"{RUN}\n expect availability >= 1%"
+TOLERANT = f'{RUN}\n allow stopped-flows "some jobs are slow"'
+LIMITED = f"{RUN}\n expect error rate <= 100%"
 
 CASES = {
     "all complete": ("healthy", RUN, "passed", "true in 30 completed `convert` flows"),
     "most miss their deadline": ("stalls", RUN, "failed", "[flows_stopped] 29 of 30"),
     "a few miss their deadline": ("stalls_rarely", RUN, "failed", "missed by 3 of 30"),
     "errors": ("flaky", RUN, "inconclusive", "ended with 503"),
-    "errors that the plan limits": ("flaky", TOLERANT, "passed", "3 stopped before it"),
-    "a limit does not excuse most flows": ("stalls", TOLERANT, "failed", "[flows_stopped]"),
+    "allowed errors": ("flaky", TOLERANT, "passed", "3 stopped before it"),
+    "a limit accepts no error": ("flaky", LIMITED, "inconclusive", "ended with 503"),
+    "a limit accepts no miss": ("stalls_rarely", LIMITED, "failed", "missed by 3 of 30"),
+    "most flows cannot be allowed to stop": ("stalls", TOLERANT, "failed", "[flows_stopped]"),
     "conflicts": ("declines", RUN, "passed", "10 stopped before it"),
     "errors after the expect": ("cannot_discard", RUN, "passed", "and 15 more"),
     "a slow recovery from a crash": ("warms_up", CRASH, "passed", "stopped before it"),

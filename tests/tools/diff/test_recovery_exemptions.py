@@ -97,27 +97,6 @@ EXEMPTING: dict[table.Exemption, list[Edit]] = {
         beside("at 5s fill disk of n1 for 1s"),
         beside("at 1s fail fsync of n1 for 500ms"),
     ],
-    table.EXPECTED_BY_STEP: [
-        after(f"expect {READ} has code == 500"),
-        after(f"expect {READ} has code >= 400"),
-        after(f"expect {READ} has code in [404, 502]"),
-        after(f"expect {READ} has code != 200"),
-        after(f'expect {READ} has outcome == "unknown"'),
-        after(f"expect {READ} fails"),
-        after(f"eventually within 1s {READ} times out"),
-        after(f"expect {HTTP} has status == 503"),
-        after(f"repeat 2 times {{ let r = {HTTP}\n expect r.status == 500 }}"),
-        after(f"expect {READ} has code == 500", f"{CRASHED}expect {READ} fails"),
-        beside(f"at 5s expect {READ} fails"),
-        after(f"expect {READ} fails", run("at 2s crash n1 for good")),
-    ],
-    table.EXPECTED_BY_MEASURE: [
-        after("expect availability after heal == 0%"),
-        after("expect error rate > 50%"),
-        after("expect availability during faults < 50%", run("at 2s crash n1")),
-        after("expect availability != 100%"),
-        (CRASHED + "expect availability < 90%", "< 90%", "< 30%"),
-    ],
     table.RESTARTED: [
         beside("at 5s restart n1"),
         beside("at 5s crash n2 for 1s"),
@@ -128,8 +107,7 @@ ALREADY_REPORTED: list[tuple[table.Exemption, Edit]] = [
     (table.EXITED, (CRASHED, "run load", "mortal\nrun load")),
     (table.FOLLOWER, (CRASHED, "  operations", "  nodes n1\n  operations")),
     (table.SYNC_IN_DOUBT, (run("at 1s fail fsync of n1 for 500ms", CRASH), CRASH, "")),
-    (table.EXPECTED_BY_STEP, (f"{CRASHED}expect {READ} fails\n{READ}\n", f"\n{READ}\n", "\n")),
-    (table.EXPECTED_BY_MEASURE, (CRASHED + "expect availability >= 50%", ">= 50%", "< 50%")),
+    (table.ALLOWED, after('allow outage "it is ruined"')),
 ]
 STRENGTHENING: list[Edit] = [
     (CRASHED, "n1 for 1s", "n1 for 7s"),
@@ -147,17 +125,9 @@ STRENGTHENING: list[Edit] = [
     beside("at 5s isolate n2"),
     beside(f"at 1500ms {FLIP} n1", run(f"at 1s {FLIP} n1", CRASH)),
     beside(f"at 2500ms expect {READ} fails"),
-    after(f"expect {READ} has value == 1"),
-    after(f"expect {READ} has code == 404"),
-    after(f"expect {READ} has code == 501"),
-    after(f"expect {READ} has code >= 400 and code < 500"),
-    after(f"expect {READ} has error == none"),
-    after(f"expect {READ} fails\nexpect {READ} has code == 200"),
-    after(f"repeat 2 times {{ let r = {HTTP}\n expect r.status == 200 }}"),
-    after("expect availability == 100%"),
-    after("expect availability after heal >= 99%"),
-    after("expect availability during faults < 50%"),
-    after("expect error rate < 1%"),
+    after(f"expect {READ} has code == 500"),
+    after(f"expect {HTTP} has status == 503"),
+    after("expect availability after heal == 0%"),
 ]
 
 
@@ -197,6 +167,25 @@ def test_a_weakening_names_the_exemption_that_it_adds(
 
     assert change.verdict in (Verdict.WEAKER, Verdict.DIFFERENT)
     assert caveat_of(exemption) in change.subject
+
+
+@pytest.mark.parametrize("rule", ["outage", "stopped-flows"])
+@pytest.mark.parametrize(
+    ("old", "new", "verdict"),
+    [
+        ("", "allow RULE of write", Verdict.WEAKER),
+        ("allow RULE of write on load", "allow RULE on load", Verdict.WEAKER),
+        ("allow RULE", "allow RULE of read", Verdict.STRONGER),
+        ("allow RULE on load", "", Verdict.STRONGER),
+    ],
+)
+def test_a_wider_allow_is_weaker(
+    rule: str, old: str, new: str, verdict: Verdict, tmp_path: Path
+) -> None:
+    before, now = (each and f'{each.replace("RULE", rule)} "why"' for each in (old, new))
+    edit = (f"{before}\n{CRASHED}", f"{before}\nrun load", f"{now}\nrun load")
+
+    assert [each.verdict for each in changes(tmp_path, edit)] == [verdict]
 
 
 def test_removing_the_local_read_is_weaker(tmp_path: Path) -> None:

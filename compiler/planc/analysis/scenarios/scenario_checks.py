@@ -5,6 +5,7 @@ uses are valid.
 from functools import partial
 
 from planc import model as m
+from planc.analysis.allowance_checks import check_allowed_requests
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.names.scenario_dependencies import dependencies_of
@@ -65,6 +66,8 @@ class _ScenarioChecker:
         return [each for each in self.needed if isinstance(each, m.FaultDeclaration)]
 
     def check(self) -> m.Scenario:
+        if not self.has_errors:
+            check_allowed_requests(self.problems, self.node, self.needed)
         steps = [part for part in self.node.body if not isinstance(part, NOT_STEPS)]
         if all(isinstance(each, n.AfterScenario) for each in steps):
             self.problems.report(

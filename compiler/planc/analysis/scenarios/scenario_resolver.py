@@ -387,7 +387,11 @@ def resolve_suppressions(
     """Read `allow RULE "reason"`."""
     return tuple(
         m.Suppression(
-            span=line.span, rule=line.rule.id, reason=resolver.plain(line.reason, "the reason")
+            span=line.span,
+            rule=line.rule.id,
+            reason=resolver.plain(line.reason, "the reason"),
+            operation=line.operation.id if line.operation else None,
+            workload=line.workload.id if line.workload else None,
         )
         for line in lines
     )

@@ -186,6 +186,7 @@ KINDS = {
     "timeout": "a timeout",
     "xfail": "whether a scenario or a check is a known bug, whose failure is accepted",
     "mortal": "whether nodes may exit on their own",
+    "allowance": "whether an outage or stopped flows are accepted",
     "advisory": "whether a hunt accepts an advisory",
     "backends": "the backends on which a scenario runs",
     "tags": "the tags that select a scenario",

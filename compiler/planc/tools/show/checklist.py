@@ -20,6 +20,7 @@ from planc.tools.show.diagram_model import Diagrams
 from planc.tools.show.load_prose import RUNS, setup_of, stress_limits
 from planc.tools.show.text_formatting import SourceText
 from planc_vocabulary.additions import additions_for
+from planc_vocabulary.allowances import STOPPED_FLOWS
 from planc_vocabulary.faults import FAULTS, HEALED_BY_START, VERSION_CHANGES
 from planc_vocabulary.implied_checks import IMPLIED_CHECKS, OF_LOCKS, Has, exit_permission
 from planc_vocabulary.measures import ERROR_MEASURES
@@ -144,6 +145,8 @@ class _Checklist:
                 yield terms.ALLOWED_HARM, self.quoted(part.span)
         if self.scenario.allows_idle_faults:
             yield terms.IDLE_FAULTS, "the scenario says `allow idle-faults`"
+        for line in (each for each in self.scenario.allows if each.rule == STOPPED_FLOWS):
+            yield terms.ALLOWED_STOPS, self.quoted(line.span)
         if self.facts.properties & OF_LOCKS:
             for client in self.plan.declarations:
                 if isinstance(client, m.Client) and client.has_sessions:

@@ -67,6 +67,7 @@ IDLE_FAULTS = Term(
     "With `allow idle-faults`, a scenario can pass although a fault had no effect.",
     "faults.md",
 )
+ALLOWED_STOPS = Term(excuses.ALLOWED_STOPS.name, excuses.ALLOWED_STOPS.rule, "excuses.md")
 SESSION_EXPIRY = Term(excuses.SESSION_EXPIRY.name, excuses.SESSION_EXPIRY.rule, "excuses.md")
 LESS_STRESS = Term(
     "no stress",

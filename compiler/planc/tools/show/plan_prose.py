@@ -245,6 +245,8 @@ class _PlanDescriber(StatementDescriber):
             description.append("Its nodes may exit on their own.")
         if scenario.allows_idle_faults:
             description.append("It can pass even if a fault has no effect.")
+        for line in scenario.allows_of_requests:
+            description.append(f"It says `{line.allowance}`: {line.reason}.")
         for backend, reason in scenario.skip_on:
             description.append(f"It is skipped on {backend}{f': {reason}' if reason else ''}.")
         return description

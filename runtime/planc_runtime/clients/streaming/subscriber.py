@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from functools import partial
 from math import inf
 from typing import Any, Protocol
@@ -41,6 +42,40 @@ class SubscriberObserver(Protocol):
 
     def unreadable(self, node: str, error: str) -> None:
         """Record a message whose value could not be computed."""
+
+
+@dataclass(frozen=True, slots=True)
+class RefusedStream:
+    error: str
+    reply_class: ReplyClass | None
+
+
+async def open_stream(
+    spec: ClientSpec,
+    transport: StreamingTransport,
+    operation: OperationSpec,
+    arguments: Scope,
+    endpoint: Endpoint,
+    *,
+    clock: Callable[[], float],
+    position: Any = None,
+) -> MessageStream | RefusedStream:
+    """Make one attempt to subscribe. With a `position`, it resumes the stream."""
+    resume = operation.resume_from if position is None else position
+    scope = {POSITION: position, RESUME: resume, **arguments}
+    try:
+        async with asyncio.timeout(spec.timeout):
+            return await transport.subscribe(endpoint, operation, scope)
+    except TimeoutError:
+        return RefusedStream("timeout", ReplyClass.TIMEOUT)
+    except (NotSent, NoResponse) as error:
+        if spec.errors is not None:
+            reply = Reply(
+                Outcome.FAIL, None, error.word, endpoint.node, {**error.fields}, error.error_class
+            )
+            reply.request = partial(operation_text, operation, scope, endpoint)
+            spec.errors.add(spec.name, operation.name, reply, clock(), Origin.SUBSCRIBER)
+        return RefusedStream(error.word, error.error_class)
 
 
 class Subscriber:
@@ -132,31 +167,24 @@ class Subscriber:
         return self._endpoints[order[0]]
 
     async def _open(self, endpoint: Endpoint) -> MessageStream | None:
-        position, began, stream = self.position, self._clock(), None
-        error_class = None
-        resume = self._operation.resume_from if position is None else position
-        scope = {POSITION: position, RESUME: resume, **self._arguments}
-        try:
-            async with asyncio.timeout(self._spec.timeout):
-                stream = await self._transport.subscribe(endpoint, self._operation, scope)
-        except TimeoutError:
-            self.error, self.reachable_since = "timeout", inf
-            error_class = ReplyClass.TIMEOUT
-        except (NotSent, NoResponse) as error:
-            self.error, self.reachable_since = error.word, inf
-            error_class = error.error_class
-            if self._spec.errors is not None:
-                reply = Reply(
-                    Outcome.FAIL, None, error.word, endpoint.node, {**error.fields}, error_class
-                )
-                reply.request = partial(operation_text, self._operation, scope, endpoint)
-                names = self._spec.name, self._operation.name
-                self._spec.errors.add(*names, reply, self._clock(), Origin.SUBSCRIBER)
-        else:
-            self.error, self.heard_at = None, self._clock()
-            self.reachable_since = min(self.reachable_since, self.heard_at)
-        self._observer.connected(began, endpoint.node, position, self.error, error_class)
-        return stream
+        position, began = self.position, self._clock()
+        opened = await open_stream(
+            self._spec,
+            self._transport,
+            self._operation,
+            self._arguments,
+            endpoint,
+            clock=self._clock,
+            position=position,
+        )
+        if isinstance(opened, RefusedStream):
+            self.error, self.reachable_since = opened.error, inf
+            self._observer.connected(began, endpoint.node, position, self.error, opened.reply_class)
+            return None
+        self.error, self.heard_at = None, self._clock()
+        self.reachable_since = min(self.reachable_since, self.heard_at)
+        self._observer.connected(began, endpoint.node, position, None, None)
+        return opened
 
     async def _read(self, stream: MessageStream, node: str) -> None:
         self._node = node

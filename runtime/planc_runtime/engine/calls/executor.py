@@ -22,7 +22,6 @@ from planc_runtime.clients.http.encoder import InvalidRequest
 from planc_runtime.clients.request_text import step_exchange
 from planc_runtime.clients.routing.router import MISDIRECTED
 from planc_runtime.clients.spec import Command, OperationSpec
-from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.clients.tcp.connection import host_port
 from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
@@ -39,7 +38,6 @@ from planc_runtime.engine.nodes.topology import OBSERVER, TESTER, Topology
 from planc_runtime.engine.probes.node_commands import NodeCommands, run_locally
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
-from planc_runtime.engine.state.failed_steps import StepEnding
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
@@ -47,14 +45,12 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.exchange import Quote, RequestFailed
-from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import BUSY_STATUSES, ReplyClass
 from planc_runtime.plan.declarations.entities import Client, Schedule
 from planc_runtime.plan.declarations.flows import Flow
 from planc_runtime.plan.declarations.requests import NOTHING, Http
 from planc_runtime.plan.expressions.expr import cell_texts_of, evaluate
 from planc_runtime.plan.expressions.url_encoding import as_url_template
-from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.expectations import settled
 from planc_runtime.plan.values.cell_texts import with_argument_texts
 from planc_runtime.plan.values.excerpts import excerpt
@@ -140,7 +136,6 @@ class CallExecutor:
         *,
         must: bool,
         origin: Any = None,
-        location: SourceLocation | None = None,
     ) -> Reply:
         """Call an operation. With `must`, raises StepFailed unless it succeeds."""
         if must and client.over == "sql":
@@ -149,7 +144,7 @@ class CallExecutor:
             async with self._connection(client, await self._nodes(client, on), host) as connection:
                 await self.as_tester(connection.prepare(), host)
         values = await self._values(args)
-        reply = await self._step(client, operation, values, on, origin, location)
+        reply = await self._invoke(client, operation, values, on, origin)
         if must and not reply.succeeded:
             if is_submitted(client.operations[operation], reply):
                 return reply
@@ -175,10 +170,9 @@ class CallExecutor:
         args: Sequence[Any],
         on: Any,
         origin: Any = None,
-        location: SourceLocation | None = None,
     ) -> Reply:
         """Call an operation and return its reply, whatever the outcome."""
-        reply = await self._step(client, operation, await self._values(args), on, origin, location)
+        reply = await self._invoke(client, operation, await self._values(args), on, origin)
         failover = FAILOVER.get()
         if failover is not None and failover.should_move(client, operation, reply):
             await self._leave_node(client, (reply.last_step or reply).node, on, origin)
@@ -194,30 +188,6 @@ class CallExecutor:
         if idle:
             await idle.pop().close()
         idle.append(self.connect(client, nodes, host, start=names.index(name) + 1))
-
-    async def _step(
-        self,
-        client: Client,
-        operation: str,
-        values: Sequence[Any],
-        on: Any,
-        origin: Any,
-        location: SourceLocation | None,
-    ) -> Reply:
-        """Make a call. With the location of a step, remember how it has ended."""
-        began = self.now()
-        reply = await self._invoke(client, operation, values, on, origin)
-        if location is not None:
-            cluster, status = reply.cluster_tag.name, reply.fields.get("status")
-            nodes = self.topology.nodes_of(cluster or "")
-            node = next(
-                (each for each in nodes if each.name == reply.node), next(iter(nodes), None)
-            )
-            ending = StepEnding(
-                location, began, node.machine if node else None, reply.reply_class, status
-            )
-            self.oplog.failed_steps.record((client, operation, cluster), ending)
-        return reply
 
     async def observe(
         self, client: Client, operation: str, args: Sequence[Any], on: Any, origin: Any
@@ -350,7 +320,6 @@ class CallExecutor:
         timeout: Any,  # noqa: ASYNC109
         must: bool,
         origin: Any = None,
-        location: SourceLocation | None = None,
     ) -> tuple[dict[str, Any], Quote]:
         """Send a request, and return its status, headers, json, text and latency in seconds.
 
@@ -374,14 +343,6 @@ class CallExecutor:
         target, cuts = self._node_at(request.path), self.topology.watched_cuts()
         node = target.display_name if target else ""
 
-        def ended(found: ReplyClass, status: int | None = None) -> ReplyClass:
-            if location is not None:
-                ending = StepEnding(
-                    location, began, target.machine if target else None, found, status
-                )
-                self.oplog.failed_steps.record(request_line, ending)
-            return found
-
         try:
             fields = await self.controls.http(
                 request.method,
@@ -393,20 +354,18 @@ class CallExecutor:
             self.oplog.turned_away.append(self.now())
             message = f"no whole answer within {seconds:g} s"
             raise NoResponse(
-                request_line, message, ended(ReplyClass.TIMEOUT), node, self.now() - began
+                request_line, message, ReplyClass.TIMEOUT, node, self.now() - began
             ) from None
         except (NotSent, NoAnswer) as error:
             raise NoResponse(
                 request_line,
                 failure_text(error, tls),
-                ended(_ending(error)),
+                _ending(error),
                 node,
                 self.now() - began,
             ) from None
         if fields["status"] in BUSY_STATUSES:
             self.oplog.turned_away.append(self.now())
-        status = fields["status"]
-        ended(ReplyClass.OK if status < 400 else class_of_status(status, Outcome.FAIL), status)
         quote = partial(step_exchange, request, node, fields)
         self.oplog.server_errors.record(fields["status"], quote)
         if must and fields["status"] >= 400:

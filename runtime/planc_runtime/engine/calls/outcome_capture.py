@@ -52,9 +52,7 @@ async def ending_of(
         match step.kind:
             case "call":
                 operation, *arguments = rest
-                reply = await steps.reply(
-                    first, operation, arguments, step.options["on"], origin, step.location
-                )
+                reply = await steps.reply(first, operation, arguments, step.options["on"], origin)
                 if why := why_unsent(first, reply, faults):
                     return replace(outcome_of_reply(reply), unsent=why)
                 if first.over == "sql" and is_syntax_error(reply):
@@ -68,9 +66,7 @@ async def ending_of(
             case "python":
                 return await _of_function(steps, first, rest)
             case "http":
-                outcome = await _of_request(
-                    steps, first, rest[0], {**step.options, "location": step.location}
-                )
+                outcome = await _of_request(steps, first, rest[0], step.options)
                 doubt = evidence.doubt_of_status(outcome.names["status"])
                 return replace(outcome, not_rejected=doubt)
         result, latency, quote = await steps.exec(first, step.options["on"], must=False)

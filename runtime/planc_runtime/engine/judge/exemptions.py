@@ -7,8 +7,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from planc_runtime.engine.record.recovery import (
+    AllowedOutage,
     LaterRestart,
-    MeasuredOutage,
     ProbeReply,
     Situation,
     SuspectOperation,
@@ -29,8 +29,6 @@ _OF_FINDINGS = {
     "unasked node": table.UNASKED,
     "no load": table.NO_LOAD,
 }
-_KNOWN_TO_THE_DECLARED_RUN = (table.EXPECTED_BY_MEASURE, table.EXPECTED_BY_STEP, table.NEVER_WORKED)
-"""A stress run evaluates no measure, and may send an operation only after the first fault."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,9 +49,8 @@ def exemption(situation: Situation) -> Excuse | None:
     match situation:
         case Upstream():
             return _first(_of_upstream(situation), situation.checked)
-        case MeasuredOutage(measure=line):
-            found = [Excuse(table.EXPECTED_BY_MEASURE, line)] if line else []
-            return _first(found, situation.checked)
+        case AllowedOutage(line=line):
+            return _first([Excuse(table.ALLOWED, line)] if line else [], situation.checked)
         case SuspectOperation():
             return _of_operation(situation)
         case ProbeReply():
@@ -65,9 +62,12 @@ def exemption(situation: Situation) -> Excuse | None:
 
 
 def excuse_for_stress_run(situation: Situation, subject: str) -> Excused | None:
-    """Return the excuse of a declared run that also covers the same outage in its stress run."""
+    """Return the excuse of a declared run that also covers the same outage in its stress run.
+
+    A stress run may send an operation only after the first fault.
+    """
     found = exemption(situation)
-    is_new = found is not None and found.exemption in _KNOWN_TO_THE_DECLARED_RUN
+    is_new = found is not None and found.exemption is table.NEVER_WORKED
     return found.used_for(subject) if found and is_new else None
 
 
@@ -85,14 +85,11 @@ def _of_upstream(upstream: Upstream) -> Iterator[Excuse]:
     yield from _caused(table.NEVER_HEALED, (each for each in faults if each.is_unhealed))
     yield from _caused(table.SYNC_IN_DOUBT, (each for each in faults if each.is_unsynced))
     yield from (Excuse(table.EXITED, node=each) for each in upstream.exited)
-    yield from (Excuse(table.EXPECTED_BY_STEP, e.line) for e in upstream.steps if e.shows_outage)
 
 
 def _of_operation(operation: SuspectOperation) -> Excuse | None:
     if operation.has_always_failed:
         return Excuse(table.NEVER_WORKED)
-    if expected := exemption(operation.measured):
-        return expected
     if operation.finds_nothing:
         return Excuse(table.FINDS_NOTHING)
     if operation.deposed:
@@ -117,11 +114,8 @@ def _of_reply(reply: ProbeReply) -> Excuse | None:
     if reply.is_usual:
         return Excuse(table.USED_UP)
     if reply.upstream is not None:
-        # A node can exit while it is probed, and a step can expect a refusal such as 429.
-        ending = reply.reply_class, reply.status
-        same = (each for each in reply.steps if (each.reply_class, each.status) == ending)
-        expected = (Excuse(table.EXPECTED_BY_STEP, each.line) for each in same)
-        return exemption(reply.upstream) or _first(expected, reply.upstream.checked)
+        # A node can exit while it is probed.
+        return exemption(reply.upstream)
     if reply.is_refusal and reply.depends_on_state:
         return Excuse(table.DEPENDS_ON_STATE)
     return Excuse(table.THROTTLED) if reply.is_throttled else None

@@ -22,10 +22,11 @@ from planc_runtime.engine.record.claims import (
 )
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.reply_class import DECLINED, ReplyClass
+from planc_vocabulary.allowances import STOPPED_FLOWS, Allowance
 from planc_vocabulary.excuses import (
+    ALLOWED_STOPS,
     DECLINED_FLOW,
     FLOW_UNDER_FAULT,
-    LIMITED_ERRORS,
     NOTHING_TO_TAKE,
     RIVAL_FLOW,
     ExcuseRule,
@@ -54,26 +55,26 @@ def judge_flows(claim: OfFlows) -> Verdict:
 
 
 def unexplained_flows(claim: TimedFlows | CheckedFlows) -> list[StoppedFlow]:
-    """Return the stopped flows that only a limit on errors can excuse."""
+    """Return the stopped flows that only `allow stopped-flows` can accept."""
     if isinstance(claim, TimedFlows):
         return [each for each in claim.stopped if _excuse_of_miss(each, claim) is None]
     return [each for each in _lost(claim) if _excuse_of_stop(each, claim) is None]
 
 
 def unexcused_flows(claim: TimedFlows | CheckedFlows) -> list[StoppedFlow]:
-    """Return those that no limit on errors excuses either. It never excuses most flows."""
-    stopped, limited = unexplained_flows(claim), set(claim.limited)
+    """Return those that no such line accepts either. It never accepts most flows."""
+    stopped, allowed = unexplained_flows(claim), set(claim.limited)
     through = claim.completed if isinstance(claim, TimedFlows) else _reached(claim)
-    return stopped if len(stopped) > through else [e for e in stopped if e.index not in limited]
+    return stopped if len(stopped) > through else [e for e in stopped if e.index not in allowed]
 
 
 def _of_deadline(claim: TimedFlows) -> Verdict:
     if not (late := unexcused_flows(claim)):
         uses = Counter(_excuse_of_miss(each, claim) for each in claim.stopped)
-        limited = uses.pop(None, 0)
+        allowed = uses.pop(None, 0)
         verdict = passed(claim.wanted, f"missed by {len(claim.stopped):,} of {_total(claim)}")
         used = (rule.used(count) for rule, count in uses.items() if rule is not None)
-        return verdict.excused_by(*used, LIMITED_ERRORS.used(limited))
+        return verdict.excused_by(*used, ALLOWED_STOPS.used(allowed))
     assert claim.unexcused is not None
     measured = (
         f"missed by {len(late):,} of {_total(claim)} although no fault was active; "
@@ -81,16 +82,21 @@ def _of_deadline(claim: TimedFlows) -> Verdict:
     )
     if any(fault.start <= late[0].invoked for fault in claim.faults):
         advice = (
-            "a part of the system may still have been recovering: raise the `within`, or state "
-            "how often it may be missed with `expect availability >= ...`"
+            "a part of the system may still have been recovering: raise the `within`, or "
+            + _how_to_allow(claim)
         )
         verdict = inconclusive(claim.wanted, measured)
         verdict = replace(verdict, evidence=[advice], kind=ResultKind.FLOWS_STOPPED)
     else:
         proof = claim.requests
         verdict = violated(claim.wanted, measured, proof, culprits={proof[-1].index}, mark=LATE)
-        verdict = replace(verdict, kind=ResultKind.MISSED_DEADLINE)
+        evidence = [*verdict.evidence, f"if some flows may miss it, {_how_to_allow(claim)}"]
+        verdict = replace(verdict, evidence=evidence, kind=ResultKind.MISSED_DEADLINE)
     return _unless_busy(verdict, claim.unexcused)
+
+
+def _how_to_allow(claim: Flows) -> str:
+    return f'write `{Allowance(STOPPED_FLOWS, claim.name)} "REASON"`'
 
 
 def _excuse_of_miss(flow: StoppedFlow, claim: TimedFlows) -> ExcuseRule | None:
@@ -128,7 +134,7 @@ def _of_expect(claim: CheckedFlows) -> Verdict:
         )
         advice = (
             "if the service may do that, raise the flow's `within` or the client's `timeout`, or "
-            "state how often with `expect availability >= ...`"
+            + _how_to_allow(claim)
         )
         verdict = inconclusive(wanted, measured, **data)
         verdict = replace(verdict, evidence=[advice], kind=ResultKind.FLOWS_STOPPED)
@@ -149,7 +155,7 @@ def _of_expect(claim: CheckedFlows) -> Verdict:
     return passed(wanted, measured, **data).excused_by(
         DECLINED_FLOW.used(uses[DECLINED_FLOW]),
         FLOW_UNDER_FAULT.used(uses[FLOW_UNDER_FAULT]),
-        LIMITED_ERRORS.used(uses[None]),
+        ALLOWED_STOPS.used(uses[None]),
         RIVAL_FLOW.used(claim.rivalled),
     )
 

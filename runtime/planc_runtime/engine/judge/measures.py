@@ -12,29 +12,24 @@ from planc_runtime.checkers.measures import Measurement, better_when, counted, s
 from planc_runtime.checkers.measures.arithmetic import extent
 from planc_runtime.checkers.measures.interval_comparison import Bounds, decide, decide_in
 from planc_runtime.engine.judge.measured_runs import runs_of
-from planc_runtime.engine.judge.outage_claims import as_if_recovered
 from planc_runtime.engine.judge.overload_correction import (
     AS_RECORDED,
     Check,
     OverloadCheck,
     OverloadCorrection,
 )
-from planc_runtime.engine.judge.quantities import measurement_of, of_operations, operations_of
+from planc_runtime.engine.judge.quantities import measurement_of, operations_of
 from planc_runtime.engine.judge.selection import (
     no_mark,
     timeline_of,
 )
 from planc_runtime.engine.record.claims import (
-    CLAIMS_ERRORS,
-    CLAIMS_OUTAGE,
-    OUTAGE_OF,
     Limit,
     Measured,
     Quantity,
     measures_of,
 )
 from planc_runtime.engine.record.run_record import RunRecord
-from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
@@ -42,7 +37,7 @@ from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.unit_formatting import show, show_apart
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_vocabulary.excuses import ExcuseRule
-from planc_vocabulary.measures import ERROR_MEASURES, MEASURES_BY_LABEL
+from planc_vocabulary.measures import MEASURES_BY_LABEL
 from planc_vocabulary.result_kinds import PERIOD, ResultKind
 lazy from planc_runtime.checkers.measures import offenders
 lazy from planc_runtime.engine.judge.measure_excuses import covered_operations, with_excuses
@@ -64,10 +59,6 @@ def judge_limit(claim: Limit, record: RunRecord) -> Verdict:
             for each in islice(measures_of(claim.subject), 1):
                 verdict = _with_examples(verdict, each, record, is_too_good=None)
             return verdict
-        if _needs_errors(wanted, compare, verdict.result):
-            verdict.data.update({CLAIMS_ERRORS: True, OUTAGE_OF: [wanted.workload, wanted.of]})
-            if _needs_outage(wanted, record, compare, verdict.result):
-                verdict.data[CLAIMS_OUTAGE] = True
         is_too_good = _is_too_good(wanted, found, limits[0].value or 0.0, compare)
         return _with_examples(verdict, wanted, record, is_too_good=is_too_good)
 
@@ -100,19 +91,6 @@ def judged(
         for rule, operations in found.items():
             covered.setdefault(rule, {}).update((each.index, each) for each in operations)
     return with_excuses(verdict, check, {rule: [*e.values()] for rule, e in covered.items()})
-
-
-def counted_errors(wanted: Measured, record: RunRecord) -> set[int]:
-    """Return the indices of the unserved operations that a measure of errors counts."""
-    if wanted.name not in ERROR_MEASURES:
-        return set()
-    runs = runs_of(wanted, record)
-    unserved = (o for o in operations_of(wanted, runs) if not o.served)
-    errors, timeline = counted(wanted.name, unserved, wanted.of), timeline_of(wanted.workload, runs)
-    try:
-        return {o.index for o in timeline.select(History(errors), wanted.window or Window())}
-    except KeyError:
-        return set()  # Its mark was never set.
 
 
 def _with_examples(
@@ -160,27 +138,6 @@ def _is_too_good(
         return False
     is_between = min(limit, best) <= found.value <= max(limit, best)
     return is_between and compare(Bounds(best, best)) is not Result.PASSED
-
-
-def _needs_errors(wanted: Measured, compare: Callable[[Bounds], Result], result: Result) -> bool:
-    """Return whether a perfect service would violate a bound that this one has not."""
-    if (best := _best_value(wanted)) is None:
-        return False
-    return result is not Result.FAILED and compare(Bounds(best, best)) is not Result.PASSED
-
-
-def _needs_outage(
-    wanted: Measured, record: RunRecord, compare: Callable[[Bounds], Result], result: Result
-) -> bool:
-    """Return whether such a bound would be violated if the system had recovered."""
-    if result is Result.INCONCLUSIVE:
-        return True  # The scenario cannot pass, and must not fail for what it may expect.
-    runs = runs_of(wanted, record)
-    recovered = as_if_recovered(operations_of(wanted, runs), runs.timeline())
-    if recovered is None:
-        return False
-    measurement = of_operations(wanted, runs, AS_RECORDED, recovered)
-    return measurement.value is not None and compare(measurement.interval) is Result.FAILED
 
 
 def _unmeasured(quantity: Quantity, found: Measurement) -> Verdict:

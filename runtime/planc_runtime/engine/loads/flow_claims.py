@@ -1,10 +1,9 @@
 """The claims of the flows that one `run` has sent: their deadlines and their `expect` steps."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property, partial
+from functools import cached_property
 
-from planc_runtime.engine.clients.flow_remainder import requests_of
 from planc_runtime.engine.control_hooks import ControlHooks, FlowCheck
 from planc_runtime.engine.judge.flows import unexcused_flows, unexplained_flows
 from planc_runtime.engine.loads.flow_deadlines import Deadline, flow_deadlines, timed_flows
@@ -30,8 +29,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.plan.declarations.entities import Workload
 from planc_runtime.plan.declarations.flows import FlowExpect
-from planc_runtime.plan.location import SourceLocation
-from planc_vocabulary.measures import ERROR_MEASURES
+from planc_vocabulary.allowances import STOPPED_FLOWS, Allowance
 from planc_vocabulary.scenario_runs import Run
 
 
@@ -64,9 +62,12 @@ class FlowClaims:
         if any(map(deadline.is_missed_by, flows)):
             rivalled = disturbed_flows(workload, deadline.flow, self.workloads, self._operations)
             periods = fault_periods(self.faults)
-            look = partial(timed_flows, deadline, flows, periods, rivalled)
-            location = deadline.step.location
-            return self._state(location, look, flows, self._operations, Concern.LIVENESS)
+            claim = timed_flows(deadline, flows, periods, rivalled)
+            detailed = self._with_details(workload, claim, flows, self._operations)
+            finding = self.recorder.record_at_once(
+                deadline.step.location, claim.wanted, detailed, Concern.LIVENESS
+            )
+            return finding.result is Result.PASSED
         return True
 
     def _state_expect(self, workload: Workload, name: str, check: FlowExpect) -> None:
@@ -83,47 +84,22 @@ class FlowClaims:
             alike = with_same_flows(workload, self.phases.workloads)
             flows += [o for o in flows_of(alike, name, self.oplog.history) if o.succeeded]
         periods = fault_periods(self.faults)
-        look = partial(
-            checked_flows, workload, name, check, flows, operations, periods, len(rivalled)
-        )
         with self.controls.check(check.location, FlowCheck(workload, name, check)):
-            self._state(check.location, look, flows, operations, Concern.SAFETY)
-
-    def _state(
-        self,
-        location: SourceLocation | None,
-        look: Callable[[], TimedFlows | CheckedFlows],
-        flows: Sequence[Operation],
-        operations: list[Operation],
-        concern: Concern,
-    ) -> bool:
-        """Return whether a claim passes. Look again if it needs a later limit to count flows."""
-        recorder = self.recorder
-        has_limit = not ERROR_MEASURES.isdisjoint(self.config.declaration.facts.measures)
-        claim = self._with_details(look(), flows, operations, lambda _: has_limit)
-        finding = recorder.record_at_once(location, claim.wanted, claim, concern)
-
-        def look_again() -> None:
-            later = self._with_details(look(), flows, operations, self._was_limited)
-            recorder.see_again(finding.number, location, later)
-
-        has_passed = finding.result is Result.PASSED
-        takes_measures = self.config.run is not Run.STRESS and self.config.strategy.defect is None
-        if takes_measures and has_passed and claim.limited:
-            recorder.notes.provisional.append(look_again)
-        return has_passed
+            claim = checked_flows(workload, name, check, flows, operations, periods, len(rivalled))
+            detailed = self._with_details(workload, claim, flows, operations)
+            self.recorder.record_at_once(check.location, claim.wanted, detailed, Concern.SAFETY)
 
     def _with_details(
         self,
+        workload: Workload,
         claim: TimedFlows | CheckedFlows,
         flows: Sequence[Operation],
         operations: list[Operation],
-        is_limited: Callable[[Operation], bool],
     ) -> TimedFlows | CheckedFlows:
         """Add what is costly to find out, only for the flows for which the judge needs it."""
         by_index = {o.index: o for o in flows}
-        unexplained = (by_index[each.index] for each in unexplained_flows(claim))
-        claim = replace(claim, limited=tuple(o.index for o in unexplained if is_limited(o)))
+        if self.config.line_allowing(Allowance(STOPPED_FLOWS, claim.name, workload.name)):
+            claim = replace(claim, limited=tuple(each.index for each in unexplained_flows(claim)))
         if not (unexcused := [each.index for each in unexcused_flows(claim)]):
             return claim
         first, is_slow = by_index[unexcused[0]], prompt_errors(operations).isdisjoint(unexcused)
@@ -133,10 +109,3 @@ class FlowClaims:
             *earlier, last = own_requests(first, operations)
             claim = replace(claim, requests=(*earlier[:1], last))
         return replace(claim, unexcused=Unexcused(first.error, is_slow, host_delay))
-
-    def _was_limited(self, flow: Operation) -> bool:
-        """A limit on one request also judges the flows that an error of that request stopped."""
-        if flow.index in self.phases.limited:
-            return True
-        last = requests_of(flow, self.oplog.history.operations)[-1:]
-        return any(each.index in self.phases.limited for each in last)

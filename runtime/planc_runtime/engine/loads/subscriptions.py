@@ -55,6 +55,11 @@ _INTERRUPTED = (
 )
 
 
+def host_of_subscribers(workload: Workload, position: int) -> str:
+    """`position` counts the workload's `subscribers` lines from 1."""
+    return f"client-{workload.name}-s{position}"
+
+
 @dataclass(frozen=True, slots=True)
 class _Journal:
     """Records the events of one subscriber. Each is an instant, so that it overlaps no other."""
@@ -210,7 +215,7 @@ class SubscriptionRunner:
         keys = load_spec(workload, self.context).keys.count if "key" in roles else 1
         count = int(number(group.count, scope))
         check_limit(limits.CLIENTS, count * keys)
-        host = f"client-{workload.name}-s{position}"
+        host = host_of_subscribers(workload, position)
         self.topology.hosts[host] = None
         means, name = Meaning("subscribe", roles), workload.name + SUBSCRIBERS
         tag = self.topology.tag_of(cluster.name)

@@ -19,13 +19,6 @@ from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.reply_class import ReplyClass
 
-CLAIMS_OUTAGE = "claims_outage"
-"""The data key of a measure that would have failed if the system had recovered."""
-CLAIMS_ERRORS = "claims_errors"
-"""The data key of a measure that a perfect service would fail, in whichever window."""
-OUTAGE_OF = "outage_of"
-"""The data key with the workload and the operation of such a measure. None stands for all."""
-
 
 class Strength(Enum):
     """What an expectation says about loads other than the declared one."""
@@ -211,7 +204,7 @@ class Flows:
     stopped: tuple[StoppedFlow, ...]
     faults: tuple[FaultOfFlows, ...]
     limited: tuple[int, ...] = ()
-    """The indices of the stopped flows that a limit on errors counts, and nothing else explains."""
+    """The indices of the stopped flows that nothing explains, if the plan allows such flows."""
     unexcused: Unexcused | None = None
     requests: tuple[Operation, ...] = ()
     """Those of the flow that shows a violation."""

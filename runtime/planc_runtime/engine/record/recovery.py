@@ -29,16 +29,6 @@ class UpstreamFault:
 
 
 @dataclass(frozen=True, slots=True)
-class FailedStep:
-    """The last step of its kind, which got no service after the heal."""
-
-    line: str
-    reply_class: ReplyClass
-    status: object
-    shows_outage: bool
-
-
-@dataclass(frozen=True, slots=True)
 class Upstream:
     """What has happened to some nodes, and to those that they use."""
 
@@ -46,16 +36,15 @@ class Upstream:
     faults: tuple[UpstreamFault, ...]
     exited: tuple[str, ...]
     """The nodes that are down, and that no other has to replace."""
-    steps: tuple[FailedStep, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class MeasuredOutage:
-    """A measure of the plan that a recovery would violate."""
+class AllowedOutage:
+    """What the plan's `allow` lines say about some requests."""
 
-    measure: str
-    """Its line. It is empty if there is none."""
     checked: Checked
+    line: str = ""
+    """The text of the `allow outage` that covers them. It is empty if there is none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +52,6 @@ class SuspectOperation:
     """An operation whose last requests do not show a recovery."""
 
     has_always_failed: bool
-    measured: MeasuredOutage
     finds_nothing: bool
     deposed: str
     """A node of its workload that has lost the lead, if none of them has it."""
@@ -72,7 +60,7 @@ class SuspectOperation:
     depends_on_state: bool
     may_block: bool
     had_errors: bool
-    """True if some errors were usual before the faults."""
+    """True if it has had errors before the faults, and has not mostly succeeded then."""
     upstream: Upstream
 
 
@@ -90,8 +78,6 @@ class ProbeReply:
     depends_on_state: bool
     upstream: Upstream | None
     """That of the workload's requests to the node. None if no fault has reached it."""
-    steps: tuple[FailedStep, ...]
-    """Those of the node itself, and of the nodes that it uses."""
     is_untried: bool = False
     """True if the operation has never worked, and was first sent after a fault."""
     is_due_to_state: bool = False
@@ -126,7 +112,7 @@ class Untestable:
     line: str = ""
 
 
-Situation = Upstream | MeasuredOutage | SuspectOperation | ProbeReply | LaterRestart | Untestable
+Situation = Upstream | AllowedOutage | SuspectOperation | ProbeReply | LaterRestart | Untestable
 
 
 @dataclass(frozen=True, slots=True)

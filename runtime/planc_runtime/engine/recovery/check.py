@@ -21,6 +21,7 @@ from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.implied_checks import REST_SERVES, WORKS_AGAIN, Has
 lazy from planc_runtime.engine.recovery.comparison_run import ComparisonRun
 lazy from planc_runtime.engine.recovery.minorities import Minorities
+lazy from planc_runtime.engine.recovery.streams import StreamRecovery
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,6 +105,9 @@ class Recovery:
             await minorities.check_after_heal()
         if WORKS_AGAIN.applies(self._observed()):
             await self.lasting_errors.check(workloads)
+            if any(each.subscribers for each in workloads):
+                errors = self.lasting_errors
+                await StreamRecovery(errors.circumstances, errors.probes).check(workloads)
         await self.flows.check()
 
     async def check_now(self, *, only_proven: bool = False, ignored: Collection[str] = ()) -> None:

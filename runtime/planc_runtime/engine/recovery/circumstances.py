@@ -7,11 +7,10 @@ from math import inf
 from planc_runtime.engine.clients.answers import depends_on_state
 from planc_runtime.engine.judge.exemptions import exemption
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.record.claims import CLAIMS_ERRORS, CLAIMS_OUTAGE, OUTAGE_OF, Heading
+from planc_runtime.engine.record.claims import Heading
 from planc_runtime.engine.record.recovery import (
-    FailedStep,
+    AllowedOutage,
     LaterRestart,
-    MeasuredOutage,
     ProbeReply,
     Situation,
     Unchecked,
@@ -30,6 +29,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.verdict import Concern
 from planc_runtime.plan.declarations.entities import Client, Workload
 from planc_runtime.plan.declarations.flows import Flow
+from planc_vocabulary.allowances import OUTAGE, Allowance
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.implied_checks import WORKS_AGAIN
 from planc_vocabulary.recovery_exemptions import SYNC_IN_DOUBT, Checked
@@ -131,7 +131,7 @@ class Circumstances:
             for each in self.healings.topology.nodes()
             if each in used and has_exited(each) and not self._is_replaced(each)
         )
-        return Upstream(checked, (*dict.fromkeys(seen),), (*exited,), self._failed_steps(used))
+        return Upstream(checked, (*dict.fromkeys(seen),), (*exited,))
 
     def of_load(self, workload: Workload, node: ClusterNode) -> Upstream:
         """Return what has happened to the nodes that a workload's requests to one node need."""
@@ -142,14 +142,10 @@ class Circumstances:
         has_flow = any(isinstance(each.action, Flow) for each in workload.sent.values())
         return self.of_nodes(nodes, self.of_loads, with_workers=has_flow or is_program(client))
 
-    def of_measures(self, workload: Workload, operation: str | None) -> MeasuredOutage:
-        """Return the measure that demands errors of an operation, or with None of all of them."""
-        for each in self.recorder.results:
-            if each.data.get(CLAIMS_ERRORS if self.minority else CLAIMS_OUTAGE):
-                load, name = each.data[OUTAGE_OF]
-                if load in (None, workload.name) and name in (None, operation):
-                    return MeasuredOutage(each.line, self.of_loads)
-        return MeasuredOutage("", self.of_loads)
+    def of_allowances(self, workload: Workload, operation: str | None) -> AllowedOutage:
+        """Return the line that allows the outage of an operation, or with None of all of them."""
+        line = self.config.line_allowing(Allowance(OUTAGE, operation, workload.name))
+        return AllowedOutage(self.of_loads, str(line or ""))
 
     def of_outage(self, outage: Outage, *, is_after_fault: bool = True) -> ProbeReply:
         workload, node = outage.suspect.workload, outage.node
@@ -162,7 +158,6 @@ class Circumstances:
             outage.refusal in self.config.usual_refusals,
             depends_on_state(workload.client, outage.suspect.operation),
             self.of_load(workload, node) if is_after_fault else None,
-            self._failed_steps(self.healings.used_by([node])),
         )
 
     def _is_replaced(self, node: ClusterNode) -> bool:
@@ -175,19 +170,6 @@ class Circumstances:
 
     def _is_of_minority(self, fault: ActiveFault) -> bool:
         return self.minority is not None and fault in self.minority.faults
-
-    def _failed_steps(self, used: set[ClusterNode]) -> tuple[FailedStep, ...]:
-        faults = self._faults_on(used)
-        ends = (e.record.start if self._is_of_minority(e) else end_of(e) for e in faults)
-        healed = max(ends, default=0.0)
-        # A URL that names no node may lead to any.
-        hosts = {None, *(each.machine for each in used if each not in self.absent)}
-        steps = self.oplog.failed_steps.last.values()
-        return tuple(
-            FailedStep(str(self.config.line(e.location)), e.reply_class, e.status, e.shows_outage)
-            for e in steps
-            if e.invoked >= healed and e.machine in hosts
-        )
 
     def _faults_on(self, nodes: set[ClusterNode]) -> list[ActiveFault]:
         return [each for each in self.healings.applied if self.healings.targets(each, nodes)]

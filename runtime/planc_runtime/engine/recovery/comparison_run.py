@@ -14,7 +14,12 @@ from typing import Any
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.clients.answers import Answer, answer_of
 from planc_runtime.engine.recovery.probes import Probes
-from planc_runtime.engine.recovery.suspects import Suspect, is_served, requests_by_operation
+from planc_runtime.engine.recovery.suspects import (
+    Suspect,
+    is_declined,
+    is_served,
+    requests_by_operation,
+)
 from planc_runtime.engine.recovery.tolerance import MOST, ONE_SUCCESS
 from planc_runtime.engine.scenario_config import Refusal, RefusedLoad
 from planc_runtime.errors import StepFailed
@@ -23,7 +28,6 @@ from planc_runtime.faults.statement_completion_tracker import StatementOccurrenc
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.declarations.entities import Workload
 from planc_runtime.plan.statements.actions import Action, Fault
 
@@ -64,7 +68,7 @@ class ComparisonRun:
         if not served:
             return None  # The damage of the failed run may have outlived its cluster.
         whole = Suspect(workload, name, self.probes.sender.nodes(workload), own, ONE_SUCCESS)
-        whole.needs_success = load.refusal.reply_class is ReplyClass.REJECTED
+        whole.needs_success = is_declined(workload.client, name, load.refusal.reply_class)
         used = [o for o in load.requests if o.outcome is not Outcome.FAIL or is_served(workload, o)]
         missing = len(used) + load.served_probes - served.total()
         # A quota may be one for each key. If no key works twice, a repeat is only a duplicate.

@@ -31,6 +31,7 @@ from planc_runtime.engine.recovery.probes import Outage, Probes
 from planc_runtime.engine.recovery.suspects import (
     LoadEnding,
     Suspect,
+    is_declined,
     is_served,
     requests_by_operation,
     unfinished_outages,
@@ -167,7 +168,7 @@ class LastingErrors:
         found, absent = {}, self.circumstances.absent
         for workload in workloads:
             nodes = [each for each in self.probes.sender.nodes(workload) if each not in absent]
-            situations: list[Situation] = [self.circumstances.of_measures(workload, None)]
+            situations: list[Situation] = [self.circumstances.of_allowances(workload, None)]
             situations += (self.circumstances.of_load(workload, each) for each in nodes)
             if exempt := next(filter(exemption, situations), None):
                 self._leave_out(workload, exempt, workload.on.name)
@@ -188,9 +189,9 @@ class LastingErrors:
     def _ending(self, workload: Workload) -> LoadEnding | None:
         """Return the requests of a workload to the nodes that must serve it again, if any."""
         cluster, nodes = workload.on.name, self.probes.sender.nodes(workload)
-        measured = self.circumstances.of_measures(workload, None)
+        allowed = self.circumstances.of_allowances(workload, None)
         situations: dict[ClusterNode, Situation] = {
-            each: measured if exemption(measured) else self.circumstances.of_load(workload, each)
+            each: allowed if exemption(allowed) else self.circumstances.of_load(workload, each)
             for each in nodes
         }
         excuses = {node: exemption(each) for node, each in situations.items()}
@@ -267,6 +268,7 @@ class LastingErrors:
     ) -> bool:
         """Return whether a suspect's nodes have not served its operation since the heal."""
         healed, cluster = ending.healing.healed_at, ending.workload.on.name
+        client = ending.workload.client
 
         def counts(o: Operation) -> bool:
             return with_probes and is_served(ending.workload, o) if is_probe(o) else o.served
@@ -276,15 +278,25 @@ class LastingErrors:
             for operations in (self.oplog.history.operations, *self.oplog.calls.values())
             for o in reversed(operations)
             if o.cluster == cluster and _is_at(o.node, suspect.nodes)
-            if o.reply_class is not ReplyClass.REJECTED or not suspect.needs_success
+            if not (suspect.needs_success and is_declined(client, suspect.operation, o.reply_class))
         )
 
+    def is_allowed(self, suspect: Suspect) -> bool:
+        """Return whether the plan allows the outage of a suspect, which is then left out."""
+        allowed = self.circumstances.of_allowances(suspect.workload, suspect.operation)
+        if allowed.line:
+            self.leave_out_operation(suspect, allowed)
+        return bool(allowed.line)
+
     def _is_excused(self, suspect: Suspect, ending: LoadEnding, *, others_work: bool) -> bool:
+        if self.is_allowed(suspect):
+            return True
         seen = self._situation_of(suspect, ending, others_work=others_work)
         if exemption(seen):
             self.leave_out_operation(suspect, seen)
             return True
-        if others_work and seen.depends_on_state and not seen.is_read_only:
+        is_refusable = seen.depends_on_state and not ending.has_mostly_worked(suspect)
+        if others_work and is_refusable and not seen.is_read_only:
             suspect.may_be_refused = not self.circumstances.extends_loads
         return False
 
@@ -295,14 +307,13 @@ class LastingErrors:
         may_work = suspect.is_of_key or suspect.has_worked or ending.is_untried(suspect)
         return SuspectOperation(
             has_always_failed=not may_work,
-            measured=self.circumstances.of_measures(suspect.workload, name),
             finds_nothing=ending.finds_nothing(suspect),
             deposed=self._deposed(ending),
             others_work=others_work,
             is_read_only=is_read_only(client, name),
             depends_on_state=depends_on_state(client, name),
             may_block=may_block(client, name),
-            had_errors=bool(suspect.tolerance.errors),
+            had_errors=bool(suspect.tolerance.errors) and not ending.has_mostly_worked(suspect),
             upstream=self.circumstances.of_nodes(suspect.nodes, self.circumstances.of_loads),
         )
 
@@ -399,7 +410,8 @@ class LastingErrors:
             return None
         retries, workload, exempt = self.probes.retries, ending.workload, []
         for suspect in (each for each in ending.operations() if each.has_worked):
-            if exemption(self._situation_of(suspect, ending, others_work=True)):
+            is_allowed = self.circumstances.of_allowances(workload, suspect.operation).line
+            if is_allowed or exemption(self._situation_of(suspect, ending, others_work=True)):
                 continue
             for outage in unfinished_outages(suspect, ending.healing):
                 healed, last = outage.healed_at, outage.last
@@ -415,7 +427,10 @@ class LastingErrors:
                 )
                 delay = retries.overload.explain_delay(healed)
                 return suspect, Unserved(
-                    measured, self._advice([]), is_silent=not outage.has_errors, host_delay=delay
+                    measured,
+                    self._advice([suspect]),
+                    is_silent=not outage.has_errors,
+                    host_delay=delay,
                 )
         for restart in exempt[:1]:
             self._leave_out(workload, restart, f"{workload.on.name} from an earlier fault")
@@ -424,8 +439,7 @@ class LastingErrors:
     def _advice(self, broken: Sequence[Suspect]) -> tuple[str, ...]:
         if self.circumstances.extends_loads or self.circumstances.config.strategy.quotes_logs:
             return messages.ends_of_logs(self.circumstances.healings.topology.nodes())
-        window = "during faults" if self.circumstances.minority else "after heal"
-        return messages.how_to_expect(broken, window)
+        return messages.how_to_allow(broken[0].workload.name, [e.operation for e in broken])
 
 
 def _is_at(name: str | None, nodes: Sequence[ClusterNode]) -> bool:

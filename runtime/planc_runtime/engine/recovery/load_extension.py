@@ -202,7 +202,8 @@ class LoadExtension:
     def _broken(self, demand: Demand) -> list[Suspect]:
         """Return the operations that do not work since the heal or a time."""
         suspects = suspects_by_client(self.oplog.history, self._required(demand))
-        return [e for e in suspects if not self._is_used_up(e) and self._is_broken(e, demand)]
+        broken = (e for e in suspects if not self._is_used_up(e) and self._is_broken(e, demand))
+        return [each for each in broken if not self.errors.is_allowed(each)]
 
     def _is_used_up(self, suspect: Suspect) -> bool:
         """Only the probes that follow can see whether it still gets its usual refusal."""

@@ -9,6 +9,7 @@ from planc_runtime.engine.nodes.log_tail import excerpt
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.recovery.probes import Outage
 from planc_runtime.engine.recovery.suspects import Suspect, answers_to, is_served
+from planc_vocabulary.allowances import OUTAGE, Allowance
 from planc_vocabulary.phrases import plural
 
 
@@ -39,14 +40,11 @@ def errors_after(suspect: Suspect, healed: float) -> list[str]:
     return [f"of {requests}{key} to {nodes} after the heal, {errors}"]
 
 
-def how_to_expect(broken: Sequence[Suspect], window: str) -> tuple[str, ...]:
-    """The advice names no more than the operations that are broken, so it excuses no others."""
-    if not broken:
-        return ()
-    names = {each.operation for each in broken}
-    of = f" of {names.pop()}" if len(names) == 1 else ""
-    measure = f"availability{of} on {broken[0].workload.name} {window}"
-    return (f"if the outage is intended, write `expect {measure} < 100%`",)
+def how_to_allow(workload: str, broken: Iterable[str]) -> tuple[str, ...]:
+    """If only one operation is broken, the advice names it, so that it accepts no others."""
+    names = set(broken)
+    line = Allowance(OUTAGE, names.pop() if len(names) == 1 else None, workload)
+    return (f'if the outage is intended, write `{line} "REASON"`',)
 
 
 def ends_of_logs(nodes: Iterable[ClusterNode]) -> tuple[str, ...]:

@@ -10,19 +10,20 @@ from planc_runtime.engine.clients.answers import Answer, answer_of, may_block
 from planc_runtime.engine.clients.sent_operations import is_unauthorized
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.recovery.sender import Sender
-from planc_runtime.engine.recovery.suspects import Suspect
+from planc_runtime.engine.recovery.suspects import Suspect, is_declined
 from planc_runtime.engine.recovery.tolerance import FEWEST, ends_in_streak
 from planc_runtime.engine.scenario_config import Refusal
-from planc_runtime.engine.state.failed_steps import is_refusal
 from planc_runtime.engine.state.retries import Retries, Schedule
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, ReplyClass
+from planc_runtime.interfaces.reply_class import REFUSED, THROTTLED_STATUSES, ReplyClass
 from planc_vocabulary.additions import Added
 
 _GAP, _SIMULATED_GAP = 0.1, 0.5
 """Seconds between the probes of a suspect, so that one good moment does not hold them all."""
 _INSUFFICIENT_STORAGE = 507
+_OF_THE_REQUEST = (*range(400, 500), 501, "UNAUTHENTICATED", "UNIMPLEMENTED", "RESOURCE_EXHAUSTED")
+"""The statuses that a healthy service gives to one request or one client."""
 _ENOUGH = 10
 """The outages of a workload after which an attempt probes no further key."""
 
@@ -54,7 +55,9 @@ class Outage:
 
     @property
     def is_refusal(self) -> bool:
-        return is_refusal(self.reply.reply_class, self.reply.fields.get("status"))
+        """Whether a healthy service may reply so to every request of some kind."""
+        status = self.reply.fields.get("status")
+        return self.reply.reply_class in REFUSED or status in _OF_THE_REQUEST
 
     @property
     def refusal(self) -> Refusal | None:
@@ -186,7 +189,7 @@ class Probes:
         for node in suspect.nodes:
             reply = await self.sender.send(workload, node, name, args, self.counted_as)
             answer = answer_of(workload.client, name, reply.reply_class)
-            if suspect.needs_success and reply.reply_class is ReplyClass.REJECTED:
+            if suspect.needs_success and is_declined(workload.client, name, reply.reply_class):
                 answer = Answer.ERROR
             suspect.needs_success &= not reply.succeeded
             is_waiting = reply.is_turned_away and may_block(workload.client, name)

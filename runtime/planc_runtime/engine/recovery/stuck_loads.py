@@ -37,6 +37,7 @@ class StuckLoads:
             return
         if recorder.has_failed:
             return
+        suspects = [each for each in suspects if not self.errors.is_allowed(each)]
         began = probes.retries.now()
         outages = await probes.outages(suspects, probes.retries.default, self._counts)
         for workload in workloads:

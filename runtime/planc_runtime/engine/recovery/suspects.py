@@ -34,8 +34,8 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, kind_of
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
-from planc_runtime.plan.declarations.entities import Workload
+from planc_runtime.interfaces.reply_class import REFUSED, UNANSWERED, ReplyClass
+from planc_runtime.plan.declarations.entities import Client, Workload
 
 _MOST_TERMS = 2
 """How often a node may become the leader in a load without faults."""
@@ -80,8 +80,7 @@ class Suspect:
 
     @property
     def ends_declined(self) -> bool:
-        last = [each.reply_class for each in self.requests[-FEWEST:]]
-        return self.needs_success and last == [ReplyClass.REJECTED] * FEWEST
+        return self.needs_success and _ends_declined(self.workload, self.requests, FEWEST)
 
     @property
     def has_worked(self) -> bool:
@@ -94,6 +93,19 @@ class Suspect:
 
 def is_served(workload: Workload, request: Operation) -> bool:
     return answer_of(workload.client, request.f, request.reply_class) is Answer.SERVED
+
+
+def is_declined(client: Client, operation: str, found: ReplyClass) -> bool:
+    """Return whether a service that works may have refused or redirected a request in this way."""
+    is_turned_down = found in REFUSED or found is ReplyClass.REDIRECTED
+    return is_turned_down and answer_of(client, operation, found) is Answer.SERVED
+
+
+def _ends_declined(workload: Workload, requests: Sequence[Operation], count: int) -> bool:
+    last = requests[-count:]
+    return len(last) == count and all(
+        is_declined(workload.client, o.f, o.reply_class) for o in last
+    )
 
 
 def _has_served_in_turn(node: ClusterNode, requests: Sequence[Operation]) -> bool:
@@ -178,11 +190,18 @@ class LoadEnding:
         Conflicts that grow by degrees, as when tickets sell out, are the work of the load.
         """
         client = self.workload.client
-        if is_read_only(client, name) or depends_on_state(client, name):
+        if is_read_only(client, name) or may_block(client, name):
             return False
-        decided = [e for e in requests if e.succeeded or e.reply_class is ReplyClass.REJECTED]
+        # A `delete` or a `cas` needs the work of other operations, which only the load sends.
+        if depends_on_state(client, name) and not _ends_declined(self.workload, requests, MOST):
+            return False
+        decided = [e for e in requests if e.succeeded or is_declined(client, name, e.reply_class)]
         last = max((place for place, each in enumerate(decided) if each.succeeded), default=-1)
         return _mostly_succeed(self._before(decided)) and _mostly_succeed(decided[: last + 1])
+
+    def has_mostly_worked(self, suspect: Suspect) -> bool:
+        """Return whether most of a suspect's last requests before the faults have succeeded."""
+        return _mostly_succeed(self._before(suspect.requests))
 
     def by_node(self, whole: Suspect) -> Iterator[Suspect]:
         """Yield the requests to each node that must serve an operation, and has got it lately."""
@@ -310,6 +329,8 @@ class LoadEnding:
     def finds_nothing(self, suspect: Suspect) -> bool:
         """Return whether an operation has come to end in 404s that absent data may explain."""
         last = suspect.requests[-MOST:]
+        if suspect.needs_success:
+            return False
         if len(last) < FEWEST or any(e.reply_class is not ReplyClass.NOT_FOUND for e in last):
             return False
         before = [each.reply_class for each in self._before(suspect.requests)]

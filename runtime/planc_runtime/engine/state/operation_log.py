@@ -5,7 +5,6 @@ unique.
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from planc_runtime.engine.state.failed_steps import FailedSteps
 from planc_runtime.engine.state.server_errors import ServerErrors
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
@@ -50,7 +49,6 @@ class OperationLog:
     other_changes: list[float] = field(default_factory=list)
     """The times of the `http`, `exec` and `python` steps that may have changed any data."""
     server_errors: ServerErrors = field(default_factory=ServerErrors)
-    failed_steps: FailedSteps = field(default_factory=FailedSteps)
     forked: set[str] = field(default_factory=set)
     """The workloads whose operations other processes hold until their block ends."""
     is_watched: bool = False

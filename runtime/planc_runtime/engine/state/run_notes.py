@@ -1,7 +1,7 @@
 """What one run of a scenario learns besides its summary, for its verdict and for the other run."""
 
 from collections import Counter
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 
 from planc_host.file_view.hindrances import Interruption
@@ -122,11 +122,10 @@ class RunNotes:
     """The requests that a working service refused as too many, or served too late."""
     errors: Counter[str] = field(default_factory=Counter)
     """The operations of loads that ended with an error or a timeout before the first fault."""
-    provisional: list[Callable[[], None]] = field(default_factory=list)
-    """Each looks again at what has relied on a later line, once the body has ended."""
     outages: dict[tuple[str, str | None], Excused] = field(default_factory=dict)
-    """The excuse of each workload and operation that the plan expects to end in an outage, or
-    that fails without a fault. The operation None stands for all.
+    """The excuse of each workload and operation that fails without a fault.
+
+    The operation None stands for all.
     """
     refused: list[RefusedLoad] = field(default_factory=list)
     confirmed: set[Refusal] = field(default_factory=set)

@@ -56,8 +56,6 @@ class RunPhases:
     """The start of the measured part of the run: that of the current `find largest` trial."""
     part_since: float = -math.inf
     """The start of the titled part that is running now."""
-    limited: set[int] = field(default_factory=set)
-    """The indices of the unserved operations that a limit on errors has counted."""
     vain_waits: dict[str, list[tuple[float, float]]] = field(default_factory=dict)
     """For each cluster, the spans in which planc has asked it without getting any service."""
     divisions: list[Division] = field(default_factory=list)

@@ -20,12 +20,8 @@ from planc_runtime.engine.monitor.condition_sampler import Sample
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.record.claims import (
     Awaited,
-    Claim,
-    Limit,
-    NoRegression,
     Observed,
     Seen,
-    leaves,
 )
 from planc_runtime.engine.record.facts import Judgement
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -76,7 +72,6 @@ from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 lazy from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 lazy from planc_runtime.engine.calls.unsent_call_detection import why_unsent
-lazy from planc_runtime.engine.judge.measures import counted_errors
 lazy from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
 lazy from planc_runtime.engine.watches.leak_checks import LeakChecks
 lazy from planc_runtime.plan.expressions.call_results import (
@@ -254,13 +249,11 @@ class StepRunner:
         if step.kind == "http":
             options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
             response, quote = await self._executor.http(
-                first, rest[0], **{**options, **step.options}, must=must, location=step.location
+                first, rest[0], **{**options, **step.options}, must=must
             )
             return NamedValue(response, None, step.location, quotes=(quote,))
         on, origin = step.options["on"], step.options.get("origin")
-        reply = await self._executor.call(
-            first, rest[0], rest[1:], on, must=must, origin=origin, location=step.location
-        )
+        reply = await self._executor.call(first, rest[0], rest[1:], on, must=must, origin=origin)
         fields, call = reply.call_fields, f"the earlier `{step.describe()}`"
         if why := why_unsent(first, reply, self._faults):
             pending, text = self._recorder.pending, step.describe()
@@ -433,7 +426,6 @@ class StepRunner:
             with self._controls.check(location, expectation, window):
                 await self.claims.examine(stated, location, claim)
 
-        self._note_limited(claim)
         if not is_of_history:
             self._symptoms.note(expectation, bound, finding)
             await self._follow_up(line, finding)
@@ -474,15 +466,6 @@ class StepRunner:
         if verdict.result is Result.PASSED and is_quiet:
             # Later, the order of a node's exceptions no longer tells whose they are.
             self._oplog.server_errors.accept_latest()
-
-    def _note_limited(self, claim: Claim) -> None:
-        """Remember the errors that a limit counts, on which the checks of flows may rely."""
-        for each in leaves(claim):
-            if isinstance(each, Limit | NoRegression):
-                for measure in each.measures if isinstance(each, Limit) else [each.measure]:
-                    self._phases.limited |= counted_errors(
-                        measure, self.claims.fact_collector.current()
-                    )
 
     def _is_threshold(self, expectation: Any, earlier: Mapping[str, int]) -> bool:
         """`earlier` has the number of calls to each cluster before the expectation."""

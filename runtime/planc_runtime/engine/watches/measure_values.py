@@ -8,7 +8,7 @@ from typing import Any
 from planc_runtime.checkers.measures import Measurement
 from planc_runtime.checkers.measures.arithmetic import extent
 from planc_runtime.checkers.measures.measurement import no_measurement
-from planc_runtime.engine.judge.measures import counted_errors, judge_limit
+from planc_runtime.engine.judge.measures import judge_limit
 from planc_runtime.engine.judge.overload_correction import AS_RECORDED
 from planc_runtime.engine.judge.quantities import measurement_of
 from planc_runtime.engine.judge.selection import no_mark
@@ -157,8 +157,6 @@ class MeasureValues:
             if verdict.result is Result.PASSED:
                 for excuse in verdict.excuses:
                     self.fact_collector.recorder.run_results.append(Spared(excuse))
-                for each in claim.measures:
-                    self.fact_collector.phases.limited |= counted_errors(each, record)
                 return holds
         if all(each.result is Result.FAILED for each in verdicts):
             seen = "; ".join(each.measured for each in verdicts)

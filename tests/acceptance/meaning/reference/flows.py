@@ -46,8 +46,8 @@ class Flows:
             pass
         execution.request.ended = self.clock()
 
-    def results(self, limited):
-        """Yield each check's step, its result and its run. `limited` is that of `Measures`."""
+    def results(self):
+        """Yield each check's step, its result and its run."""
         for name, executions in self.executions.items():
             runs = [run for run in self.loads.runs if any(e.workload == name for e in run.requests)]
             if len(runs) > 1:
@@ -58,15 +58,15 @@ class Flows:
             for step in walk(self.loads.workload(name).operation.action):
                 line = step.span.line
                 if isinstance(step, n.Eventually) and (late := _missed(line, executions)):
-                    if (result := self._within(late, executions, limited)) == "passed":
+                    if (result := self._within(late, executions)) == "passed":
                         raise Unspecified  # A late flow has also stopped before the check.
                     yield step, result, runs[0]
                 elif isinstance(step, n.Expect | n.Eventually | n.Stays):
-                    yield step, self._expect(line, executions, limited), runs[0]
+                    yield step, self._expect(line, executions), runs[0]
                 elif getattr(step, "within", None) and (late := _missed(line, executions)):
-                    yield step, self._within(late, executions, limited), runs[0]
+                    yield step, self._within(late, executions), runs[0]
 
-    def _expect(self, line, executions, limited):
+    def _expect(self, line, executions):
         if _missed(line, executions):
             return "failed"
         reached = [each for each in executions if line in each.checks]
@@ -74,25 +74,20 @@ class Flows:
         if any(each.request.code == "violated" for each in stopped):
             raise Unspecified
         errors = [each for each in stopped if not self.loads.is_served(each.request)]
-        is_excused = self._are_excused(errors, reached, executions, limited)
+        is_excused = self._are_excused(errors, reached)
         return "passed" if reached and is_excused else "inconclusive"
 
-    def _within(self, late, executions, limited):
+    def _within(self, late, executions):
         completed = [each for each in executions if each.request.code == 200]
-        if self._are_excused(late, completed, executions, limited):
+        if self._are_excused(late, completed):
             return "passed"
         began_early = {all(e.request.sent < f.start for f in self.loads.faults) for e in late}
         if len(began_early) > 1:
-            raise Unspecified  # A limit may have excused the early ones.
+            raise Unspecified  # The first miss decides, and an earlier one may have an excuse.
         return "failed" if True in began_early else "inconclusive"
 
-    def _are_excused(self, stopped, successes, executions, limited):
-        unexplained = [each for each in stopped if not self._met_a_fault(each, successes)]
-        if len(unexplained) > len(successes) or any(e.request not in limited for e in unexplained):
-            return False
-        if unexplained and len(successes) <= len(executions) / 2:
-            raise Unspecified  # "Most flows" may leave out those with another excuse.
-        return True
+    def _are_excused(self, stopped, successes):
+        return all(self._met_a_fault(each, successes) for each in stopped)
 
     def _met_a_fault(self, execution, successes):
         """Return whether a flow ran between a fault's start and the first success after it."""

@@ -64,8 +64,6 @@ class Judgement:
 class Measures:
     def __init__(self, loads):
         self.loads, self.judgements = loads, []
-        self.limited = []
-        """The requests that a limit on errors has covered."""
 
     def take(self, measure, window, part):
         workload = _workload_of(measure)
@@ -151,7 +149,6 @@ class Measures:
                 share = Fraction(len(served), len(requests))
                 share = share if measure.name == "availability" else 1 - share
                 measured = Measured(share, share)
-                self.limited += requests
             case "throughput":
                 measured = _per_second(served, requests, runs)
             case "goodput":

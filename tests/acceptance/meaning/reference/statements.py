@@ -26,7 +26,7 @@ from .histories import History
 from .ideal_system import TICK, Mock, Node, Undecided, Unspecified, clusters
 from .invariants import Invariant
 from .loads import Fault, Loads, Run
-from .measures import Measures, claims_bad_service
+from .measures import Measures
 from .truth import Invalid, Partial, is_true
 
 ENDLESS = 50
@@ -79,7 +79,7 @@ class Interpreter:
         self.now, self.timeline, self.invariants = 0, None, []
         self.loads = Loads([*libraries, *file.declarations], self.file_names, lambda: self.now)
         self.flows, self.history = Flows(self.loads, self.file_names), History(self.loads)
-        self.measures, self.expects_bad_service = Measures(self.loads), False
+        self.measures = Measures(self.loads)
         self.results, self.invalid_lines = set(), set()
         self.part, self.parts, self.part_of = None, {}, {}
         self.clean_up = []
@@ -200,11 +200,8 @@ class Interpreter:
                 self.check(statement, (yield from self.becomes_true(statement, names)))
             case n.Expect(expectation=n.ExpectCondition(condition=condition)):
                 self.check(statement, decide(condition, names))
-            case n.Expect(expectation=n.ExpectMeasure(measure=measure, form=symbol) as it):
+            case n.Expect(expectation=n.ExpectMeasure() as it):
                 self.record(statement, self.measure(it, names), self.part)
-                self.expects_bad_service |= symbol == "==" or claims_bad_service(
-                    measure.name, symbol
-                )
             case n.Expect(expectation=n.ExpectHistory(property="no-lost-writes")):
                 result = yield from self.history.no_write_is_lost(names["web"].value)
                 self.record(statement, result, self.part)
@@ -380,10 +377,10 @@ class Interpreter:
         return measured.low
 
     def final_checks(self, scenario):
-        for step, result, run in self.flows.results(self.measures.limited):
+        for step, result, run in self.flows.results():
             self.record(step, result, run.part)
         if not self.loads.has_recovered():
-            if self.expects_bad_service or any(result == "failed" for _, result in self.results):
+            if any(result == "failed" for _, result in self.results):
                 raise Unspecified
             self.record(scenario, "failed", None)
 

@@ -120,11 +120,12 @@ def test_a_condition_may_rely_on_the_one_client_of_the_plan(run):
     assert [each.name for each in summary.excuses] == ["overruled stress"]
 
 
-def test_an_expected_outage_may_outlast_the_load(run):
+def test_an_allowed_outage_may_outlast_the_load(run):
     workload = "workload kv on stores {\n client kv\n mix read 50%, write 50%\n think 100ms\n}"
     body = """stress off
 run kv for 3s { at 1s crash n1 }
 run kv for 500ms
+allow outage "the lock stays"
 expect availability after heal < 100%"""
     hanging = APP.replace(
         "async def store(node):\n",
@@ -142,4 +143,4 @@ async def store(node):
     summary = run("no", workload, body)
 
     assert summary.verdict == "passed", summary.because
-    assert "expected by a measure" in [each.name for each in summary.excuses]
+    assert "allowed outage" in [each.name for each in summary.excuses]

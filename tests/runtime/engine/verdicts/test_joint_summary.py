@@ -15,7 +15,7 @@ from planc_runtime.results.verdict_rule import Ending, set_verdict
 from planc_vocabulary.result_kinds import Excused, ResultKind
 from planc_vocabulary.scenario_runs import Run
 
-OUTAGE = Excused("expected by a measure", 1, "line 3 expects an outage")
+OUTAGE = Excused("never worked", 1, "it also fails without a fault")
 
 
 def finished(run: Run, result: Result, kind: ResultKind, workload: str = "load") -> FinishedRun:
@@ -43,7 +43,7 @@ def test_joining_changes_neither_run(kind: ResultKind) -> None:
 
 
 @pytest.mark.parametrize(("workload", "verdict"), [("load", "passed"), ("other", "failed")])
-def test_an_expected_outage_excuses_only_its_workload(workload: str, verdict: str) -> None:
+def test_an_outage_without_a_fault_excuses_only_its_workload(workload: str, verdict: str) -> None:
     stress = finished(Run.STRESS, Result.FAILED, ResultKind.NOT_SERVING, workload)
 
     joint = join(stress, finished(Run.DECLARED, Result.PASSED, ResultKind.CHECK))

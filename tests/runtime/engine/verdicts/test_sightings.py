@@ -18,7 +18,7 @@ from planc_runtime.engine.record.entries import (
     Sighted,
 )
 from planc_runtime.engine.record.recovery import (
-    FailedStep,
+    AllowedOutage,
     LaterRestart,
     ProbeReply,
     Unchecked,
@@ -37,10 +37,9 @@ EXIT = ObservedExit("n1", ExitCircumstances(22.0, "restart"), "", "exited", "n1.
 LOOP = Restarts((20.0, 21.0, 22.0), EXIT, "", False, 1, 1.0, 30.0, ())
 SIDECAR = SidecarRestarts("proxy exited", (60.0, 70.0), False, (), False, ())
 CRASH = UpstreamFault("crash", "a.plan:4", "n1", is_unhealed=False, is_unsynced=False)
-HEALED = Upstream(Checked.LOAD, (CRASH,), (), ())
+HEALED = Upstream(Checked.LOAD, (CRASH,), ())
 UNHEALED = replace(HEALED, faults=(replace(CRASH, is_unhealed=True),))
-THROTTLED = ProbeReply(ReplyClass.SHED, 429, True, True, False, False, False, HEALED, ())
-STEP = FailedStep("a.plan:6", ReplyClass.SHED, 429, shows_outage=False)
+THROTTLED = ProbeReply(ReplyClass.SHED, 429, True, True, False, False, False, HEALED)
 
 
 def judged_from_file(entry, folder):
@@ -91,7 +90,8 @@ def test_the_result_of_a_sighting(sighting, results, tmp_path):
         (replace(HEALED, exited=("n2",)), ["exited node"]),
         (THROTTLED, []),
         (replace(THROTTLED, upstream=None), ["throttled"]),
-        (replace(THROTTLED, steps=(STEP,)), ["expected by a step"]),
+        (AllowedOutage(Checked.LOAD, "allow outage"), ["allowed outage"]),
+        (AllowedOutage(Checked.LOAD), []),
         (LaterRestart("a.plan:5", "n1"), ["later restart"]),
         (LaterRestart("a.plan:5", "n1", is_overdue=True), []),
         (Untestable("results expire"), ["results expire"]),

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import product, zip_longest
+from itertools import product
 
 from planc import model as m
 from planc.source.span import Span
@@ -94,11 +94,10 @@ def _new_causes(
 
 
 def _unmatched(old: Iterable[Cause], new: Iterable[Cause]) -> Iterator[Cause]:
-    """Yield the new causes of each subject that is exempt more often or more likely."""
+    """Yield the new causes of each subject that is exempt more often."""
     before = _by_subject(old)
     for subject, after in _by_subject(new).items():
-        pairs = zip_longest(_degrees(before[subject]), _degrees(after))
-        if any(b is not None and (a is None or b > a) for a, b in pairs):
+        if _count(after) > _count(before[subject]):
             yield from after
 
 
@@ -109,9 +108,8 @@ def _by_subject(found: Iterable[Cause]) -> dict[Form, list[Cause]]:
     return groups
 
 
-def _degrees(group: list[Cause]) -> list[float]:
-    single = sorted(each.degree for each in group if not each.adds_up)[-1:]
-    return sorted([*single, *(each.degree for each in group if each.adds_up)], reverse=True)
+def _count(group: list[Cause]) -> int:
+    return sum(each.adds_up for each in group) + any(not each.adds_up for each in group)
 
 
 def rows_of(side: Revision, scenario: m.Scenario) -> list[Env]:

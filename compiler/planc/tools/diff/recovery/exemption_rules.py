@@ -7,17 +7,16 @@ from math import inf
 
 from planc import model as m
 from planc.tools.diff.normalization.canonical_form import Form, contains
-from planc.tools.diff.recovery.scenario_trace import Bound, Fault, Lines, Trace
+from planc.tools.diff.recovery.scenario_trace import Fault, Lines, Trace
 from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc_vocabulary import recovery_exemptions as table
+from planc_vocabulary.allowances import OUTAGE
 from planc_vocabulary.hunt_faults import HUNTED
-from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.recovery_exemptions import Checked, Exemption
 
 _ANY_FAULT: Form = ("any fault",)
 _REPEAT: Form = ("repeat",)
 """No revision contains it, because the last of several equal faults is still checked."""
-_BEFORE_THE_HEAL = ("before faults", "during faults")
 
 
 @dataclass(frozen=True)
@@ -29,8 +28,6 @@ class Cause:
     lines: Lines = ()
     needs: Form = _ANY_FAULT
     """What the previous revision must have had for the exemption to switch a check off."""
-    degree: float = inf
-    """How likely it is, on a scale that is comparable only for the same subject."""
     adds_up: bool = False
     """Whether a second one with this subject exempts more, as with two random targets."""
 
@@ -68,39 +65,14 @@ class TracedTest:
         found |= {(each.kind, each.target) for each in self.trace.faults}
         return found | ({_ANY_FAULT} if self.trace.faults else set())
 
-    @cached_property
-    def healed(self) -> list[Fault]:
-        return [each for each in self.trace.faults if not self.is_left(each)]
-
     def is_left(self, fault: Fault) -> bool:
         """Return whether a fault lasts until the last load or the scenario ends."""
         return fault.end == inf or fault.start < self.trace.loads[-1].end <= fault.end
-
-    @cached_property
-    def first_recovery(self) -> float:
-        """The earliest time at which a cluster has had its last heal."""
-        last: dict[Form, float] = {}
-        for each in self.healed:
-            cluster = _cluster_of(each.target)
-            last[cluster] = max(last.get(cluster, 0.0), each.end)
-        return min(last.values(), default=inf)
-
-    @cached_property
-    def first_absence(self) -> float:
-        """The earliest time from which the rest of a cluster may have to serve without a node."""
-        left = (e for e in self.trace.faults if e.kind in table.REMOVING and self.is_left(e))
-        return min((each.start for each in left), default=inf)
 
     def services(self, cluster: str) -> list[m.Service]:
         parts = m.walk(self.side.declarations.get(cluster))
         found = (self.side.declarations.get(e.service.key) for e in parts if isinstance(e, m.Nodes))
         return [each for each in found if isinstance(each, m.Service)]
-
-
-def _cluster_of(target: Form) -> Form:
-    if type(target) is not tuple:
-        return None
-    return target if target[:1] == ("ref",) else next(filter(None, map(_cluster_of, target)), None)
 
 
 def _faults(test: TracedTest, exemption: Exemption) -> list[Fault]:
@@ -140,40 +112,10 @@ def _exited(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
             yield Cause(test.side.identity(service.key))
 
 
-def _expected_by_step(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
-    served, since = set(), min(test.first_recovery, test.first_absence)
-    for each in sorted(test.trace.requests, key=lambda each: -each.time):
-        if not each.accepts_error:
-            served.add(each.operation)
-        elif each.time >= since and each.operation not in served:
-            yield Cause(each.operation, each.lines, adds_up=True)
-
-
-def _expected_by_measure(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
-    for each in test.trace.bounds:
-        window = each.expectation.measure.window
-        is_early = window is not None and window.form in _BEFORE_THE_HEAL
-        since = min(test.first_absence, inf if is_early else test.first_recovery)
-        if each.time >= since and since < inf and (degree := _demanded_outage(each)) is not None:
-            yield Cause(each.measure, each.lines, degree=degree)
-
-
-def _demanded_outage(bound: Bound) -> float | None:
-    """Return how bad a service must be to meet a bound, or None if a perfect one meets it."""
-    measure, comparison = bound.expectation.measure, bound.expectation.form
-    row = MEASURES[measure.name]
-    if row.of_nodes or not row.better:
-        return None
-    sign, best = (1, 0.0) if row.better == "lower" else (-1, 1.0 if row.type == "percent" else inf)
-    is_best = bound.limit == (best, best)
-    worse = (">", ">=") if row.better == "lower" else ("<", "<=")
-    if comparison in (*worse, "==", "within"):
-        demands_outage = not is_best or comparison in ("<", ">")
-    else:
-        demands_outage = is_best and comparison == "!="
-    if not demands_outage:
-        return None
-    return max(sign * each for each in bound.limit) if bound.limit else inf
+def _allowed(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
+    for each in test.scenario.allows:
+        if each.rule == OUTAGE:
+            yield Cause(None, (each.span,))
 
 
 def _restarted(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
@@ -219,7 +161,6 @@ _OF_TIMELINE = frozenset(
         *("load", "duration", "window", "step", "order", "cases", "let"),
     }
 )
-_OF_CHECKS = _OF_TIMELINE | {"expectation", "threshold", "condition"}
 
 RULES = {
     table.NEVER_HEALED: Rule(_never_healed, _OF_TIMELINE),
@@ -227,8 +168,7 @@ RULES = {
     table.SYNC_IN_DOUBT: Rule(_sync_in_doubt, _OF_TIMELINE),
     table.EXHAUSTED: Rule(_injected, _OF_TIMELINE),
     table.EXITED: Rule(_exited, frozenset({"mortal", "service", "cluster", "nodes"})),
-    table.EXPECTED_BY_STEP: Rule(_expected_by_step, _OF_CHECKS),
-    table.EXPECTED_BY_MEASURE: Rule(_expected_by_measure, _OF_CHECKS),
+    table.ALLOWED: Rule(_allowed, frozenset({"allowance"})),
     table.RESTARTED: Rule(_restarted, _OF_TIMELINE),
     table.FOLLOWER: Rule(_follower, frozenset({"workload", "load", "nodes", "service"})),
     table.FAILS_WITHOUT_FAULT: Rule(_fails_without_fault, frozenset({"load", "workload"})),

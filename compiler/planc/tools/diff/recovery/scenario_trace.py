@@ -1,4 +1,4 @@
-"""The loads, faults and requests of one test of a scenario, each at its estimated time.
+"""The loads and faults of one test of a scenario, each at its estimated time.
 
 Values are canonical forms, so they are comparable between revisions. Where a time is random, faults
 are as late and blocks as short as the plan allows.
@@ -12,8 +12,7 @@ from planc import model as m
 from planc.model.timeline import BRANCHES, Guesses, Timed, timed_statements
 from planc.source.span import Span
 from planc.tools.diff.normalization.canonical_form import Canonicalizer, Env, Form, contains
-from planc.tools.diff.recovery.accepted_errors import accepts_error, subforms
-from planc.tools.diff.recovery.form_values import FormValues, bounds_of
+from planc.tools.diff.recovery.form_values import FormValues
 from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc.tools.diff.statements.fault_comparison import ends
 from planc_vocabulary.faults import FAULTS, HEALED_BY, HEALING_FAULTS, SELF_HEALING
@@ -48,25 +47,6 @@ class Fault:
     is_permanent: bool = False
 
 
-@dataclass
-class TracedRequest:
-    operation: Form
-    lines: Lines
-    time: float
-    accepts_error: bool
-
-
-@dataclass(frozen=True)
-class Bound:
-    """An expectation on a measure."""
-
-    expectation: m.ExpectMeasure
-    measure: Form
-    limit: tuple[float, float] | None
-    lines: Lines
-    time: float
-
-
 @dataclass(frozen=True)
 class Load:
     workloads: tuple[m.Workload | m.Suite, ...]
@@ -80,8 +60,6 @@ class Load:
 class Trace:
     loads: list[Load] = field(default_factory=list)
     faults: list[Fault] = field(default_factory=list)
-    requests: list[TracedRequest] = field(default_factory=list)
-    bounds: list[Bound] = field(default_factory=list)
 
 
 def trace(side: Revision, scenario: m.Scenario, row: Env) -> Trace:
@@ -99,14 +77,10 @@ class _Tracer:
         self.side = side
         self.trace = Trace()
         self.heals: list[Fault] = []
-        self.latest: dict[Form, TracedRequest] = {}
-        """The last request for each form of a named response."""
 
     def add(self, timed: _Timed) -> None:
-        # A statement's own condition is evaluated after the statements inside it.
         for each in timed.children:
             self.add(each)
-        now = timed.start.estimate
         match part := timed.statement:
             case m.Run():
                 self.load(part, timed)
@@ -116,23 +90,6 @@ class _Tracer:
                 self.fault(part, timed)
             case m.Heal():
                 self.heal("heal", [part.target] if part.target else [], timed)
-            case m.Bind(poll=m.WaitUntil(condition=condition)):
-                self.condition(condition, timed, timed.end.estimate)
-            case m.Bind() if part.call is not None:
-                self.request(part.call, timed, now, accepts=True, reply=timed.values.bound(part))
-            case m.Invoke():
-                self.request(part.call, timed, now, accepts=False)
-            case m.Expect(expectation=m.ExpectCondition() as expectation):
-                self.condition(expectation.condition, timed, now)
-            case m.Expect(expectation=m.ExpectMeasure() as bound):
-                measure, limit = timed.values.form((bound.measure, bound.value))
-                self.trace.bounds.append(
-                    Bound(bound, measure, bounds_of(limit), _lines(timed), now)
-                )
-            case m.Always() | m.Never():
-                self.condition(part.condition, timed, _end_of(timed.block))
-            case m.Stays() | m.Eventually() | m.WaitUntil() | m.RepeatUntil():
-                self.condition(part.condition, timed, timed.end.estimate)
 
     def load(self, part: m.Run, timed: _Timed) -> None:
         found = (self.side.declarations.get(each.key) for each in part.workloads)
@@ -140,8 +97,6 @@ class _Tracer:
         is_open_ended = timed.length.latest == inf or part.until is not None
         end = _end_of(timed)
         self.trace.loads.append(Load(workloads, timed.start.estimate, end, is_open_ended))
-        if part.until is not None:
-            self.condition(part.until, timed, end)
 
     # --- faults ---
 
@@ -180,42 +135,6 @@ class _Tracer:
         for fault in self.trace.faults:
             during = range(bisect_right(starts, fault.start), bisect_left(starts, fault.end))
             fault.end = next((starts[at] for at in during if _ends(heals[at], fault)), fault.end)
-
-    # --- requests and expectations ---
-
-    def condition(self, condition: m.Condition, timed: _Timed, now: float) -> None:
-        is_forbidden = isinstance(timed.statement, m.Never)
-        if not isinstance(condition, m.CallOutcome):
-            form = timed.values.form(condition)
-            self.restrict_replies(("not", form) if is_forbidden else form)
-            return
-        has = timed.values.form(condition.has)
-        if has is None:
-            accepts = condition.form != ("fails" if is_forbidden else "ok")
-        elif is_forbidden:
-            accepts = accepts_error(("not", has)) or not accepts_error(has)
-        else:
-            accepts = accepts_error(has)
-        self.request(condition.call, timed, now, accepts=accepts)
-
-    def restrict_replies(self, condition: Form) -> None:
-        """Record that a condition rules out an error as the value of a local name."""
-        for reply in {each for each in subforms(condition) if each[:1] == ("reply",)}:
-            if (request := self.latest.get(reply)) and not accepts_error(condition, reply):
-                request.accepts_error = False
-
-    def request(
-        self, call: m.Call, timed: _Timed, now: float, *, accepts: bool, reply: Form = None
-    ) -> None:
-        match call:
-            case m.ClientCall():
-                operation = timed.values.form((call.client, call.operation, call.on))
-            case m.HttpCall():
-                operation = timed.values.form((call.method, call.url))
-            case _:
-                return
-        self.latest[reply] = TracedRequest(operation, _lines(timed), now, accepts)
-        self.trace.requests.append(self.latest[reply])
 
 
 def _lines(timed: _Timed) -> Lines:

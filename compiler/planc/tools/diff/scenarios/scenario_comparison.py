@@ -44,6 +44,7 @@ def compare_scenario(
     compare_known_bugs(differ, old, new)
     compare_mortality(differ, old, new)
     compare_idle_faults(differ, old, new)
+    compare_allowances(differ, old, new)
     compare_backends(differ, old, new)
     scope = compare_tables(differ, old, new).inner({}, renamed_marks(old, new))
     compare_own_clusters(differ, old, new, scope)
@@ -136,6 +137,20 @@ def compare_idle_faults(differ: Differ, old: m.Scenario, new: m.Scenario) -> Non
     verdict = by_size(old.allows_idle_faults, new.allows_idle_faults, WEAKER)
     texts = ["allowed" if each.allows_idle_faults else "not allowed" for each in (old, new)]
     differ.add(verdict, "fault", "faults without an effect", old, new, texts=(texts[0], texts[1]))
+
+
+def compare_allowances(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
+    """A line that another line of the other revision covers changes nothing."""
+    for line in _uncovered(new, old):
+        differ.add(WEAKER, "allowance", "accepted results", None, line)
+    for line in _uncovered(old, new):
+        differ.add(STRONGER, "allowance", "accepted results", line, None)
+
+
+def _uncovered(scenario: m.Scenario, other: m.Scenario) -> list[m.Suppression]:
+    known = [each.allowance for each in other.allows_of_requests]
+    lines = scenario.allows_of_requests
+    return [line for line in lines if not any(each.covers(line.allowance) for each in known)]
 
 
 def seconds(value: float | None) -> str:

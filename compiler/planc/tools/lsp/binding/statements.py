@@ -221,6 +221,11 @@ class StatementBinder(ScopeRecorder):
 
     def allow(self, node: n.Allow) -> None:
         self.name(node.rule, Undeclared("rule", node.rule.id))
+        owners = self.workloads
+        if node.workload and (found := self.declared(node.workload, "workload")):
+            owners = (found,)
+        if node.operation:
+            self.name(node.operation, Member(owners, "operation", node.operation.id))
 
     def setting(self, node: n.Setting) -> None:
         """Visit a setting. A keyword argument, such as a severity, is not resolved as a name."""
