@@ -12,6 +12,7 @@ from planc_vocabulary.final_read_properties import (
     NEED_DRAIN,
     NEED_FINAL_READS,
     NEED_FINAL_READS_OF_EACH_NODE,
+    OF_REAL_TIME,
 )
 from planc_vocabulary.phrases import plural
 from planc_vocabulary.scenario_facts import Facts, Feature
@@ -67,7 +68,7 @@ class Addition:
 
 
 def _reads_survivors(facts: Facts) -> bool:
-    return bool(facts.faults and facts.properties & {"linearizable", *SESSION_PROPERTIES})
+    return bool(facts.faults and facts.properties & (OF_REAL_TIME | SESSION_PROPERTIES))
 
 
 def _reads_back(facts: Facts, setup: Setup) -> bool:

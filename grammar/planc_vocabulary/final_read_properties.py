@@ -25,3 +25,9 @@ NEED_DRAIN = frozenset({"at-least-once", "exactly-once", "queue-total", "ordered
 
 OF_FINAL_STATE = NEED_FINAL_READS | NEED_FINAL_READS_OF_EACH_NODE | NEED_DRAIN
 """Checkers that compare the acknowledged changes with what is left at the end."""
+
+
+OF_REAL_TIME = frozenset({"linearizable", "strict-serializable", "strong-snapshot-isolated"})
+"""Properties that a read violates if it lacks any write that was acknowledged before it. They get a
+final read of each key that no client has read or replaced since the last fault.
+"""

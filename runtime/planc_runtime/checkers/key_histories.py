@@ -69,18 +69,18 @@ class KeyHistory:
         return sum(survived) + sum(added) + sum(counted)
 
 
-def unsupported_keys(history: History) -> set[Hashable]:
+def _dropped_keys(history: History) -> set[Hashable]:
     return {canonical(o.key) for o in history if o.reply_class is ReplyClass.VOID}
 
 
 def key_histories(history: History) -> dict[Hashable, KeyHistory]:
     keys: dict[Hashable, KeyHistory] = {}
-    unsupported = unsupported_keys(history)
+    dropped = _dropped_keys(history)
     deciding = {id(o) for o in without_repeated(history) if o.f == "final_read"}
     for operation in history:
         if operation.outcome is Outcome.FAIL or changed_nothing(operation):
             continue
-        if unsupported and canonical(operation.key) in unsupported:
+        if dropped and canonical(operation.key) in dropped:
             continue
         if not operation.args and operation.f not in ("delete", *READS, *COUNTS):
             continue  # It has no value that could be lost.

@@ -1,11 +1,12 @@
-"""Checker that detects acknowledged writes which are missing from the reads at the end of a test.
+"""Checker that detects acknowledged writes which a read lacks after the time to catch up.
 
 It implements `no acknowledged write is lost`.
 
 It uses the final reads. The engine reads every written key after all faults are healed, the cluster
 has a leader, and a probe write was acknowledged and read back. A key that no final read reached is
 not lost, but it makes the verdict inconclusive. A history without final reads, such as an imported
-one, is checked against the last read of each key.
+one, is checked against the last read of each key. Any other read shows a loss too, if the store has
+had its time to catch up before it, which `catch_up_time` decides.
 
 A register shows only its last write. Earlier writes are checked against all other reads: a read
 that returns the value after its acknowledgement proves that it survived. A read that misses a write
@@ -20,25 +21,19 @@ append of a committed transaction is an acknowledged write.
 """
 
 from collections import defaultdict
-from collections.abc import Hashable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.catch_up_time import OVERDUE, CatchUpTime
 from planc_runtime.checkers.counter_bounds import CounterBounds
 from planc_runtime.checkers.counterexample import against_first, counterexample_data
 from planc_runtime.checkers.durability_coverage_check import stored
-from planc_runtime.checkers.key_histories import (
-    ADDS,
-    KeyHistory,
-    contents,
-    holds,
-    key_histories,
-    unsupported_keys,
-)
+from planc_runtime.checkers.key_histories import ADDS, KeyHistory, contents, holds, key_histories
 from planc_runtime.checkers.linearizable.container_models import elements, number
-from planc_runtime.checkers.missed_write_detection import Miss, misses
+from planc_runtime.checkers.missed_write_detection import Miss, missed_writes, misses
 from planc_runtime.checkers.operation_formatting import (
     describe,
     describe_missing,
@@ -53,11 +48,9 @@ from planc_runtime.checkers.realtime_order import (
 )
 from planc_runtime.checkers.single_steps import as_single_steps
 from planc_runtime.checkers.verdicts import truncate_evidence, vacuous, violated
-from planc_runtime.history import History, Operation, Outcome, Result, Verdict
-from planc_runtime.history.operation import READS
+from planc_runtime.history import History, Operation, Result, Verdict
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.text_conversion import number_text
-from planc_vocabulary.excuses import UNSUPPORTED_KEY
 from planc_vocabulary.phrases import first_few
 from planc_vocabulary.result_kinds import LOST
 
@@ -88,8 +81,8 @@ def no_acknowledged_write_lost(
     """Check that the final reads (`f` is "final_read") reflect every acknowledged write.
 
     The verdict is inconclusive if no write was acknowledged or a key could not be read. The engine
-    passes the run's `faults` as an option. Without them, only the last read of each key can show a
-    loss.
+    passes the run's `faults` and the seconds to `catch_up` as options. Without them, only the last
+    read of each key can show a loss.
     """
     keys = [key for key in key_histories(as_single_steps(history)).values() if key.acknowledged]
     if not any(operation.f == "final_read" for operation in history):
@@ -105,12 +98,16 @@ def no_acknowledged_write_lost(
     if losses:
         return _lost(losses, acknowledged)
     for key in keys:
-        if key.counts and not key.writes and (miscounted := _miscounted(key)):
+        if _is_counter(key) and (miscounted := _miscounted(key)):
             return miscounted
-    registers = (key for key in keys if key.writes and not key.adds and not key.counts)
-    missed = misses(((key.writes, key.answered) for key in registers), options.get("faults", ()))
+    faults = options.get("faults", ())
+    missed = misses(((key.writes, key.answered) for key in keys if _is_register(key)), faults)
     if certain := [miss for miss in missed if miss.is_certain]:
         return _lost([[_Loss([miss.write], miss.read) for miss in reversed(certain)]], acknowledged)
+    if "catch_up" in options:
+        catch_up = CatchUpTime(options["catch_up"], history, faults)
+        if overdue := _overdue(keys, catch_up, acknowledged):
+            return overdue
     if missed:
         return _possible_loss(missed[0])
     unread = sorted(key.name for key in keys if not key.reads)
@@ -133,17 +130,20 @@ def no_acknowledged_write_lost(
             f"; {checked:,} could be checked, and the others had been overwritten before any read"
         )
     data = {"acknowledged": acknowledged, "judged": checked, "keys": len(keys), "lost": 0}
-    unsupported = unsupported_keys(history)
-    void = (o for o in history if unsupported and canonical(o.key) in unsupported)
-    unchecked = sum(o.outcome is Outcome.OK and o.f not in READS for o in void)
-    passed = Verdict(Result.PASSED, measured, wanted=_EXPECTATION, data=data)
-    return passed.excused_by(UNSUPPORTED_KEY.used(unchecked))
+    return Verdict(Result.PASSED, measured, wanted=_EXPECTATION, data=data)
+
+
+def _is_register(key: KeyHistory) -> bool:
+    """An add or an increment after a write changes the value that a read must return."""
+    return bool(key.writes) and not key.adds and not key.counts
+
+
+def _is_counter(key: KeyHistory) -> bool:
+    return bool(key.counts) and not key.writes
 
 
 def _losses(key: KeyHistory) -> list[_Loss]:
-    # An add or an increment after a write changes the value that a read must return.
-    is_register = key.writes and not key.adds and not key.counts
-    found = [_missing_write(key, read) for read in key.reads if is_register]
+    found = [_missing_write(key, read) for read in key.reads if _is_register(key)]
     found += [_missing_elements(key, read) for read in key.reads if key.adds]
     return [loss for loss in found if loss is not None]
 
@@ -163,19 +163,22 @@ def _missing_write(key: KeyHistory, read: Operation) -> _Loss | None:
 
 def _missing_elements(key: KeyHistory, read: Operation) -> _Loss | None:
     present = contents(read)
+    lost = [add for add in _lasting_adds(key) if precedes(add, read) and not holds(present, add)]
+    return _Loss(lost, read) if lost else None
+
+
+def _lasting_adds(key: KeyHistory) -> list[Operation]:
+    """Return the adds that no write or remove may have undone."""
     cleared = max(map(completion, key.writes), default=BEGINNING)
     taken: dict[Hashable, list[Operation]] = defaultdict(list)
     for remove in key.removes:
         taken[canonical(remove.args[-1])].append(remove)
-    lost = [
+    return [
         add
         for add in key.adds
-        if precedes(add, read)
-        and cleared < invocation(add)
-        and not holds(present, add)
+        if cleared < invocation(add)
         and all(precedes(remove, add) for remove in taken[canonical(add.args[-1])])
     ]
-    return _Loss(lost, read) if lost else None
 
 
 def _miscounted(key: KeyHistory) -> Verdict | None:
@@ -190,20 +193,77 @@ def _miscounted(key: KeyHistory) -> Verdict | None:
         value, least, most = number(canonical(read.value)), tally.least(read), tally.most(read)
         # A high value may mean that the counter started above zero, unless a read rules that out.
         if value < least or (value > most and decrements and any(map(fits, key.answered))):
-            side, bound = ("least", least) if value < least else ("most", most)
-            wrong = f"{key.name} is {number_text(value)}, not at {side} {number_text(bound)}"
-            measured = f"acknowledged changes were lost: {wrong}"
-            lines, first = [describe(read), *tally.sums(read)], tally.first_acknowledged(read)
-            return violated(
-                _EXPECTATION,
-                measured,
-                [read],
-                lines,
-                against=first,
-                premises=tally.begun_by(read),
-                symptom=LOST,
-            )
+            return _wrong_count(key, tally, read)
     return None
+
+
+def _wrong_count(key: KeyHistory, tally: CounterBounds, read: Operation) -> Verdict:
+    value, least, most = number(canonical(read.value)), tally.least(read), tally.most(read)
+    side, bound = ("least", least) if value < least else ("most", most)
+    wrong = f"{key.name} is {number_text(value)}, not at {side} {number_text(bound)}"
+    return violated(
+        _EXPECTATION,
+        f"acknowledged changes were lost: {wrong}",
+        [read],
+        [describe(read), *tally.sums(read)],
+        against=tally.first_acknowledged(read),
+        premises=tally.begun_by(read),
+        symptom=LOST,
+    )
+
+
+def _overdue(
+    keys: Sequence[KeyHistory], catch_up: CatchUpTime, acknowledged: int
+) -> Verdict | None:
+    """Return the verdict on the reads before the final ones, if any has come too late to lag."""
+    losses = []
+    for key in keys:
+        reads = [o for o in key.answered if o.f != "final_read" and catch_up.has_passed_for(o)]
+        if not reads:
+            continue
+        if _is_counter(key):
+            tally = CounterBounds(key.counts)
+            for read in reads:
+                if number(canonical(read.value)) < tally.least(catch_up.backdated(read)):
+                    return _as_overdue(_wrong_count(key, tally, read), catch_up)
+        elif _is_register(key):
+            losses.append(list(_overdue_writes(key, reads, catch_up)))
+        elif key.adds and (loss := _first_overdue_elements(key, reads, catch_up)):
+            losses.append([loss])
+    losses = [each for each in losses if each]
+    return _as_overdue(_lost(losses, acknowledged), catch_up) if losses else None
+
+
+def _overdue_writes(
+    key: KeyHistory, reads: Sequence[Operation], catch_up: CatchUpTime
+) -> Iterator[_Loss]:
+    stale = {read.index: read for _, read, _ in missed_writes(key.writes, reads)}
+    backdated = [catch_up.backdated(read) for read in stale.values()]
+    for write, read, _ in reversed(list(missed_writes(key.writes, backdated))):
+        yield _Loss([write], stale[read.index])
+
+
+def _first_overdue_elements(
+    key: KeyHistory, reads: Sequence[Operation], catch_up: CatchUpTime
+) -> _Loss | None:
+    """Compare sets first, because a search of all adds for each read would take too long."""
+    waiting, due = sorted(_lasting_adds(key), key=completion, reverse=True), set[Hashable]()
+    for read in sorted(reads, key=invocation):
+        backdated = catch_up.backdated(read)
+        while waiting and precedes(waiting[-1], backdated):
+            due.update(stored(waiting.pop()))
+        if not due.issubset(contents(read)) and (loss := _missing_elements(key, backdated)):
+            return _Loss(loss.lost, read)
+    return None
+
+
+def _as_overdue(failure: Verdict, catch_up: CatchUpTime) -> Verdict:
+    note = (
+        f"the store had had {catch_up.seconds:.1f} s without a fault to catch up; "
+        "if it needs longer, `wait` before the expectation"
+    )
+    data = {**failure.data, OVERDUE: True}
+    return replace(failure, evidence=[*failure.evidence, note], data=data)
 
 
 def _possible_loss(miss: Miss) -> Verdict:

@@ -36,7 +36,7 @@ def misses(
     found = []
     if faults:
         for writes, reads in registers:
-            for write, read, shown_later in _missed(writes, reads):
+            for write, read, shown_later in missed_writes(writes, reads):
                 between = [fault for fault in faults if _is_between(fault, write, read)]
                 if shown_later or not between:
                     return []
@@ -63,7 +63,7 @@ def _later(one: Operation, other: Operation) -> Operation:
     return max(one, other, key=invocation)
 
 
-def _missed(
+def missed_writes(
     writes: Sequence[Operation], reads: Sequence[Operation]
 ) -> Iterator[tuple[Operation, Operation, bool]]:
     """Yield each missed write and its read, and whether a later read caught up with it."""

@@ -71,13 +71,6 @@ def probe_histories(prop: str, model: object, history: History) -> Iterator[Hist
         yield from (_with_probes(prop, operations) for operations in by_cluster.values())
 
 
-def voided_probes(prop: str, model: object, history: History) -> int:
-    """Count the reads of the probe's key that a property leaves out, although they missed it."""
-    if not _covers_probe_key(prop, model):
-        return 0
-    return sum(is_probe(o) and o.error_class is ReplyClass.VOID for o in history)
-
-
 def _covers_probe_key(prop: str, model: object) -> bool:
     return prop in _OF_REGISTERS and model in _REGISTER_MODELS
 

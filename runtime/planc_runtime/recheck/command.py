@@ -20,6 +20,8 @@ from planc_host.ci_commands import DisarmedOutput, disarm_json
 from planc_host.git_exclusion import exclude_bytecode
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
+from planc_runtime.checkers.catch_up_time import seconds_to_catch_up
+from planc_runtime.checkers.dropped_keys import unless_keys_dropped
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.probe_evidence import on_route, probe_histories
@@ -48,7 +50,7 @@ from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.recheck.scenario import recheck_scenario, require_whole_run
 from planc_runtime.results.redaction import RECORD
 from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.final_read_properties import NEED_FINAL_READS_OF_EACH_NODE
+from planc_vocabulary.final_read_properties import NEED_FINAL_READS_OF_EACH_NODE, OF_REAL_TIME
 from planc_vocabulary.format_versions import UnsupportedVersion
 from planc_vocabulary.windowed_properties import OF_SESSIONS
 
@@ -338,12 +340,16 @@ def _check(
     # A plan's joined history names the folder of each scenario.
     path = options.history
     path = path.parent / "scenarios" / Path(name).name / path.name if name else path
+    if wanted == DURABILITY and (summary := _summary_beside(options.history)):
+        given = {**given, "catch_up": seconds_to_catch_up(len(summary.nodes))}
     if wanted in OF_SESSIONS:
         history = in_sessions(history, _links_beside(path))
     verdict = _verdict(wanted, history, given, budget)
     if wanted in OF_SESSIONS:
         verdict = holds_across(wanted, verdict, history, _faults_during(path, history))
     verdict = durable_across(verdict, [history], faults)
+    if wanted == DURABILITY or wanted in OF_REAL_TIME:
+        verdict = unless_keys_dropped(verdict, history)
     rng = Random(f"power/{wanted}")
     measured = with_power(wanted, verdict, history, options=given, rng=rng, budget=budget)
     # The power is reported beside the result, but does not change it as it does in a run.
@@ -370,17 +376,21 @@ def _links_beside(path: Path) -> session_links.SessionLinks:
         ) from error
 
 
+def _summary_beside(path: Path) -> ScenarioSummary | None:
+    try:
+        return ScenarioSummary.read(path.parent) if path.name == "history.jsonl" else None
+    except OSError, ValueError:
+        return None
+
+
 def _faults_during(path: Path, history: History) -> list[Fault]:
     """Return the faults during a history, if the scenario's summary is in the same folder."""
-    try:
-        summary = ScenarioSummary.read(path.parent)
-    except OSError, ValueError:
+    if (summary := _summary_beside(path)) is None:
         return []
     last = max((operation.invoked for operation in history), default=0.0)
     # A summary does not tell which nodes have talked to each other.
     lone_nodes = [each.name for each in summary.nodes] if len(summary.nodes) == 1 else []
-    faults = faults_of(summary.faults, lone_nodes) if path.name == "history.jsonl" else []
-    return [fault for fault in faults if fault.start <= last]
+    return [fault for fault in faults_of(summary.faults, lone_nodes) if fault.start <= last]
 
 
 def _record(name: str, wanted: str, verdict: Verdict) -> dict[str, Any]:

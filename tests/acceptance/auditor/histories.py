@@ -185,13 +185,9 @@ def no_lost_write(passed):
     groups = [(missing, each) for missing, each in groups if _final_reads(each)]
     for missing, group in _required(groups, "final read of a register or a collection"):
         *earlier, last = _final_reads(group)
-        was_held = any(e.verb == "read" and e.value is not None for e in group)
-        for each in missing(group, last):
-            yield Contradiction(each.text, () if was_held else ("unsupported key",))
+        yield from missing(group, last)
         for read in (each for each in earlier if each.name == "final_read"):
-            yield from (
-                Contradiction(e.text, ("catch-up", "unsupported key")) for e in missing(group, read)
-            )
+            yield from (Contradiction(e.text, ("catch-up",)) for e in missing(group, read))
 
 
 # --- numbers ---

@@ -118,13 +118,15 @@ def test_a_fault_before_the_first_write_is_inconclusive_and_recheck_agrees(proje
     assert "inject it later" in capsys.readouterr().out
 
 
-@pytest.mark.parametrize("behaviour", ["refuses", "ignores"])
-def test_a_store_with_fixed_keys_is_not_blamed_for_reserved_ones(project, behaviour):
+@pytest.mark.parametrize(
+    ("behaviour", "result"), [("refuses", "passed"), ("ignores", "inconclusive")]
+)
+def test_a_store_with_fixed_keys_is_not_blamed_for_reserved_ones(project, behaviour, result):
     run(project, calls('write("a", 1)'), "healthy", DURABLE)
     (project / "plans/table.py").write_text(FIXED_KEYS)
     template = plan("table", REGISTER, LOAD + "mix read 70%, write 30%\n keys 3 uniform", CRASH)
     wanted = ["history is linearizable", "error rate before faults == 0%", DURABLE]
-    assert results(project, template, behaviour, *wanted) == ["passed"] * 3
+    assert results(project, template, behaviour, *wanted) == [result, "passed", result]
 
 
 def test_reserving_keys_does_not_change_the_other_operations_of_a_seed(project):

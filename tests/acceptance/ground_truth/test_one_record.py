@@ -67,7 +67,7 @@ def test_stale_final_reads_count_in_either_order(tmp_path, check, result):
     assert (verdict, lines[check], lines[DURABLE]) == (result, result, "passed")
 
 
-@pytest.mark.parametrize("behaviour", ["healthy", "numbers_only", "fixed_keys"])
+@pytest.mark.parametrize("behaviour", ["healthy", "numbers_only"])
 @pytest.mark.parametrize("check", [LINEARIZABLE, f'{LINEARIZABLE} as python "models:register"'])
 def test_a_store_that_is_right_for_its_load_passes(tmp_path, behaviour, check):
     assert in_both_orders(tmp_path, behaviour, STALL, check, DURABLE)[0] == "passed"
@@ -94,7 +94,9 @@ def test_final_reads_supply_the_evidence_that_an_earlier_line_lacked(tmp_path):
     ],
 )
 def test_a_step_of_the_plan_makes_a_result_final(tmp_path, between, result):
-    _, lines = results(tmp_path, "stale_reads", QUIET_STALL, LINEARIZABLE, between, DURABLE)
+    before = "run traffic for 1s"
+
+    _, lines = results(tmp_path, "stale_after_probe", before, LINEARIZABLE, between, DURABLE)
 
     assert lines[LINEARIZABLE] == result
 
@@ -187,20 +189,20 @@ def test_adjacent_checks_share_the_time_to_catch_up(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("behaviour", "load", "last", "excuse"),
+    ("behaviour", "load", "last"),
     [
-        ("numbers_only", LOAD, DURABLE, "probe key"),
-        ("healthy", f"{LOAD}\n nodes n1", "expect history is not replicas-equal", "avoided node"),
+        ("numbers_only", LOAD, DURABLE),
+        ("healthy", f"{LOAD}\n nodes n1", "expect history is not replicas-equal"),
     ],
 )
-def test_a_pass_names_the_reads_that_it_leaves_out(tmp_path, behaviour, load, last, excuse):
+def test_reads_that_the_plan_does_not_cover_need_no_excuse(tmp_path, behaviour, load, last):
     body = f"run traffic for 1s\n {LINEARIZABLE}\n {last}"
     text = plan("waking", REGISTER, load, body, nodes=1 + (behaviour == "healthy"))
     text = text.replace("$behaviour", behaviour).replace("$expectations", "")
 
     first = run_plan(tmp_path, text).summary.expectations[0]
 
-    assert [each.name for each in first.excuses] == [excuse]
+    assert (first.result, first.excuses) == ("passed", [])
 
 
 NOISY = """

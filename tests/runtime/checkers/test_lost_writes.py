@@ -221,6 +221,43 @@ def test_a_stale_read_is_no_loss() -> None:
     assert caught_up.result is stale_before.result is Result.PASSED
 
 
+ADDED = (op(0, "add", "x", 1, at=(0, 1)), op(0, "add", "x", 2, at=(2, 3)))
+COUNTED = (op(0, "increment", "x", 1, at=(0, 1)), op(0, "increment", "x", 1, at=(2, 3)))
+PARTITION = Fault("partition", 5, 20)
+
+
+@pytest.mark.parametrize(
+    ("changes", "old", "new"), [(WRITES, 1, 2), (ADDED, [1], [1, 2]), (COUNTED, 1, 2)]
+)
+@pytest.mark.parametrize(
+    ("stale_at", "faults", "wait", "result"),
+    [
+        (12, [], 0, Result.PASSED),
+        (14, [], 0, Result.FAILED),
+        (14, [], 5, Result.PASSED),
+        (19, [], 5, Result.FAILED),
+        (30, [PARTITION], 0, Result.PASSED),
+        (32, [PARTITION], 0, Result.FAILED),
+        (32, [replace(PARTITION, end=None)], 0, Result.PASSED),
+        (15, [Fault("a later pause", 40, 60)], 20, Result.FAILED),
+    ],
+)
+def test_a_read_of_the_load_gets_the_time_to_catch_up_of_the_final_reads(
+    changes: tuple[Operation, ...],
+    old: Any,
+    new: Any,
+    stale_at: float,
+    faults: list[Fault],
+    wait: float,
+    result: Result,
+) -> None:
+    serves_again = op(6, "read", "y", at=(20, 21), value=None)
+    reads = (serves_again, read(old, stale_at), read(new, 39), final("x", new, 39.6 + wait))
+    options = {"faults": faults, "catch_up": 10.0}
+    check = HISTORY_CHECKS["no-acknowledged-write-lost"]
+    assert check(history(*changes, *reads), options=options, budget=Budget()).result is result
+
+
 def test_the_last_final_read_of_each_node_counts() -> None:
     behind, caught_up = replace(final("x", 1), node="n1"), final("x", 2, 102)
     assert run_check(*WRITES, behind, replace(caught_up, node="n1")).result is Result.PASSED

@@ -15,6 +15,7 @@ from planc import model as m
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.timeline import READ_AT_THE_END, StaticTimeline, TimedCheck, TimedFault
+from planc_vocabulary.final_read_properties import OF_REAL_TIME
 from planc_vocabulary.measures import MEASURES
 
 _NODE_MEASURES = [row.name for row in MEASURES.values() if row.of_nodes]
@@ -68,7 +69,8 @@ def _observes(timeline: StaticTimeline, timed_check: TimedCheck, timed_fault: Ti
         return True
     match part.expectation:
         case m.ExpectHistory(property=name, workload=workload):
-            return name in READ_AT_THE_END or _has_load(timeline, timed_fault, workload)
+            is_read_back = name in READ_AT_THE_END or name in OF_REAL_TIME
+            return is_read_back or _has_load(timeline, timed_fault, workload)
         case m.ExpectMeasure(measure=measure):
             if measure.window is not None and measure.window.form == "before faults":
                 return False

@@ -9,6 +9,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass, field
 
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.catch_up_time import seconds_to_catch_up
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.judge.needs import RepeatedCallReads, RepeatedReads
 from planc_runtime.engine.nodes.topology import Topology
@@ -16,7 +17,6 @@ from planc_runtime.engine.overload.patience import Standstill
 from planc_runtime.engine.record.entries import CatchUp
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.history import History
-from planc_runtime.history.windows import CONVERGENCE, SINGLE_NODE
 from planc_runtime.interfaces.reply_class import KEY_MISSING
 lazy from planc_runtime.engine.evidence.confirming_reads import ConfirmingReads
 
@@ -120,7 +120,7 @@ class Convergence:
         began, relapses, rounds = now(), 0, 0
         turns = max(_GOOD_READS, nodes)
         waited = sum(self._waits)
-        seconds = max(0.0, (CONVERGENCE if nodes > 1 else SINGLE_NODE) - waited)
+        seconds = max(0.0, seconds_to_catch_up(nodes) - waited)
         history = self.final_reads.oplog.history
         async for delay in retries(self.topology, self.extender, history, seconds):
             rounds += 1

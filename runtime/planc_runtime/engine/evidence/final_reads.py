@@ -178,18 +178,31 @@ class FinalReads:
                 await reader.read_when_served(written)
                 await self._read_each_replica(reader, self.oplog.history.operations[first:])
 
-    async def read_survivors(self, retry_for: float) -> None:
-        """Read the data that should have survived the faults: a load's reserved keys, or else all
-        keys.
+    async def read_survivors(
+        self, unread: Collection[Hashable], retry_for: float, *, spans_restart: bool
+    ) -> None:
+        """Read the keys that are `unread`.
+
+        With `spans_restart`, also read the reserved keys of each load, or all if it has none.
         """
         for workload in self._executed_workloads():
             if (reader := self._reader(workload)) is None:
                 continue
             written, first = self._written(workload), self.reserved_keys.first_reserved(workload)
             reserved = [args for args in written if args and is_reserved(args[0], first)]
-            found = await reader.read(reserved or written, retry_for=retry_for)
-            if reserved and not found and not (await reader.probe(retry_for)).read_back:
+            needed = set(reserved or written) if spans_restart else set()
+            wanted = [args for args in written if args in needed or _key_of(args) in unread]
+            start = len(self.oplog.history)
+            await reader.read(wanted, retry_for=retry_for)
+            reads = self.oplog.history.operations[start:]
+            if (
+                _finds_no_reserved_key(reads, first)
+                and not (await reader.probe(retry_for)).read_back
+            ):
                 self._void_reserved_reads(workload)
+        for reader, written in self._call_readers():
+            wanted = [args for args in written if _key_of(args) in unread]
+            await reader.read(wanted, retry_for=retry_for)
 
     async def read_again(self, keys: Collection[Hashable] | None) -> None:
         """Repeat the final reads of some keys or of all, each at the node that answered it."""
@@ -197,7 +210,7 @@ class FinalReads:
             o for o in self.oplog.history if o.f == "final_read" and o.outcome is Outcome.OK
         ]
         for reader, arguments in self.readers():
-            written = {canonical(args[0] if args else None): args for args in arguments}
+            written = {_key_of(args): args for args in arguments}
             own = [o for o in answered if o.cluster == reader.cluster_tag.name]
             asked = {(canonical(o.key), o.node) for o in own}
             for node in dict.fromkeys(o.node for o in own):
@@ -416,6 +429,17 @@ def _changed_keys(operation: Recorded) -> list[Hashable]:
         return [key for f, key, _ in normalized.args[0] if f != STEPS["read"]]
     # An operation without a key may begin with a generated record or list.
     return [operation.key] if isinstance(operation.key, Hashable) else []
+
+
+def _key_of(args: Arguments) -> Hashable:
+    return canonical(args[0] if args else None)
+
+
+def _finds_no_reserved_key(reads: Sequence[Recorded], first: int) -> bool:
+    """Return whether reads of reserved keys were answered, and none returned a value."""
+    own = (each for each in reads if is_reserved(each.key, first))
+    answers = [o for o in own if o.outcome is Outcome.OK or o.reply_class in KEY_MISSING]
+    return bool(answers) and all(each.value is None for each in answers)
 
 
 def _unreadable(client: Client) -> str:

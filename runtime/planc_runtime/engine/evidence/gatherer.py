@@ -3,6 +3,7 @@
 It sends requests and appends what came of them. It never learns a verdict.
 """
 
+import asyncio
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
@@ -68,9 +69,7 @@ class Gatherer:
             case needs.Drain():
                 await self.queue_drain.drain()
             case needs.Survivors():
-                await reads.read_survivors(_SURVIVOR_TIMEOUT)
-                if need.with_queues:
-                    await self.queue_drain.drain()
+                await self._read_survivors(need)
             case needs.RepeatedReads():
                 return await self.convergence.repeat_reads(need)
             case needs.RepeatedCallReads():
@@ -84,6 +83,15 @@ class Gatherer:
             case needs.KeptBaseline():
                 return self._baselines(need.name).save(need.runs)
         return None
+
+    async def _read_survivors(self, need: needs.Survivors) -> None:
+        if (wait := need.not_before - self.phases.now()) > 0:
+            await asyncio.sleep(wait)
+        await self.final_reads.read_survivors(
+            need.unread, _SURVIVOR_TIMEOUT, spans_restart=need.spans_restart
+        )
+        if need.with_queues:
+            await self.queue_drain.drain()
 
     async def _search(self, need: needs.OwnModel) -> Verdict:
         """Run a checker with the plan's model, wherever the user's code runs."""

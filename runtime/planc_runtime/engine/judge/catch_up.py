@@ -4,6 +4,7 @@ from collections.abc import Hashable
 from dataclasses import replace
 
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.catch_up_time import OVERDUE
 from planc_runtime.engine.record.entries import CatchUp
 from planc_runtime.engine.record.facts import ReadBack
 from planc_runtime.history import History
@@ -14,7 +15,7 @@ from planc_vocabulary.result_kinds import ResultKind
 
 def keys_behind(verdict: Verdict, history: History) -> set[Hashable]:
     """Return the keys of a failure that depends on final reads."""
-    if verdict.result is not Result.FAILED:
+    if verdict.result is not Result.FAILED or OVERDUE in verdict.data:
         return set()
     proof = [history[index] for index in verdict.data.get("operations", ())]
     finals = [o for o in proof if o.f == "final_read"]

@@ -5,6 +5,8 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.catch_up_time import seconds_to_catch_up
+from planc_runtime.checkers.dropped_keys import unless_keys_dropped
 from planc_runtime.checkers.durability_coverage_check import Evidence
 from planc_runtime.engine.judge.catch_up import with_catch_up, with_probe_lag
 from planc_runtime.engine.judge.combinators import worst
@@ -17,7 +19,6 @@ from planc_runtime.engine.record.entries import CallsRead
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.verdict import Result, Verdict
-from planc_vocabulary.excuses import AVOIDED_NODE
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,15 +30,13 @@ class DurabilityCheck:
         checks = self.checks
         verdict = replace(self, checks=replace(checks, keeps_to_route=True))._on_route()
         verdict = checks.unless_replica_failed(verdict)
-        left_out = checks.reads_off_route() if verdict.result is Result.PASSED else 0
-        if left_out and checks.check(checks.history(), self._options).result is Result.FAILED:
-            verdict = verdict.excused_by(AVOIDED_NODE.used(left_out))
-        verdict = checks.unless_refuted_by_probes(verdict)
+        verdict = unless_keys_dropped(checks.unless_refuted_by_probes(verdict), checks.history())
         return with_probe_lag(verdict, checks.record.read_back)
 
     @property
     def _options(self) -> dict[str, Any]:
-        return {"faults": self.checks.faults}
+        seconds = seconds_to_catch_up(len(self.checks.record.nodes))
+        return {"faults": self.checks.faults, "catch_up": seconds}
 
     def _on_route(self) -> Verdict:
         checks, record = self.checks, self.checks.record

@@ -4,7 +4,7 @@ A rule calls `require`, which returns the evidence if the record has it. Otherwi
 abandoned, and runs again from its start when the need has been met.
 """
 
-from collections.abc import Callable, Hashable, Sequence
+from collections.abc import Callable, Collection, Hashable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, cast
 
@@ -58,10 +58,16 @@ class Drain(Need[None]):
 
 @dataclass(frozen=True)
 class Survivors(Need[None]):
-    """Reads of the data that should have survived the restarts."""
+    """Reads of the data that should have survived the faults."""
 
     kind = "survivors"
+    unread: Collection[Hashable] = ()
+    """The keys that no client has read or replaced since the last fault."""
+    spans_restart: bool = False
+    """True if any data from before some restart is needed, because none was seen after it."""
     with_queues: bool = False
+    not_before: float = 0.0
+    """The time at which the window of the claim opens again."""
 
 
 @dataclass(frozen=True)

@@ -8,8 +8,9 @@ from math import inf
 from typing import Any
 
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
+from planc_runtime.checkers.dropped_keys import unless_keys_dropped
 from planc_runtime.checkers.durability_coverage_check import Fault
-from planc_runtime.checkers.probe_evidence import on_route, probe_histories, voided_probes
+from planc_runtime.checkers.probe_evidence import on_route, probe_histories
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.engine.judge.catch_up import keys_behind, with_catch_up, with_probe_lag
 from planc_runtime.engine.judge.checker_runner import run_checker
@@ -17,8 +18,6 @@ from planc_runtime.engine.judge.fault_evidence import (
     OF_MESSAGES,
     faults_of,
     holds_across,
-    lacks_sessions,
-    lacks_survivors,
     locked_across,
 )
 from planc_runtime.engine.judge.needs import (
@@ -32,6 +31,7 @@ from planc_runtime.engine.judge.needs import (
     require,
 )
 from planc_runtime.engine.judge.selection import no_mark, shared_history, unless_silent
+from planc_runtime.engine.judge.survivors import Coverage
 from planc_runtime.engine.record.claims import Property
 from planc_runtime.engine.record.entries import Uncovered
 from planc_runtime.engine.record.run_record import RunRecord
@@ -40,8 +40,7 @@ from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
-from planc_vocabulary.excuses import AVOIDED_NODE, PROBE_KEY_MISSED
-from planc_vocabulary.final_read_properties import NEED_DRAIN
+from planc_vocabulary.final_read_properties import NEED_DRAIN, OF_REAL_TIME
 from planc_vocabulary.implied_checks import OF_LOCKS
 from planc_vocabulary.windowed_properties import (
     OF_SESSIONS,
@@ -77,20 +76,21 @@ class PropertyCheck:
 
     def verdict(self) -> Verdict:
         claim, verdict = self.claim, self._of_property()
-        if verdict.result is Result.FAILED and (left_out := self.reads_off_route()):
+        if verdict.result is Result.FAILED and self._has_reads_off_route():
             verdict = replace(self, gathers=False, keeps_to_route=True)._of_property()
-            verdict = verdict.excused_by(AVOIDED_NODE.used(left_out))
         verdict = self.unless_refuted_by_probes(verdict)
+        if claim.prop in OF_REAL_TIME:
+            verdict = unless_keys_dropped(verdict, self.history())
         if claim.window is None and claim.prop in NEED_FINAL_READS | NEED_FINAL_READS_OF_EACH_NODE:
             verdict = with_probe_lag(verdict, self.record.read_back)
         return self._review_leases(verdict) if _may_be_leased(claim) else verdict
 
-    def reads_off_route(self) -> int:
-        """Count the reads that can show that data has survived, but violate nothing if stale."""
+    def _has_reads_off_route(self) -> bool:
+        """Such reads can show that data has survived, but violate nothing if they are stale."""
         if self.claim.prop in NEED_FINAL_READS_OF_EACH_NODE:
-            return 0
+            return False
         history = self._operations()
-        return len(history) - len(on_route(self.claim.prop, history))
+        return len(on_route(self.claim.prop, history)) < len(history)
 
     def unless_replica_failed(self, verdict: Verdict) -> Verdict:
         """Withdraw a pass if a replica has not answered the final reads that it should have."""
@@ -111,8 +111,7 @@ class PropertyCheck:
                 found = checks._of_window(claim.window, history)
             if found.result is Result.FAILED:
                 return replace(found, evidence=[*found.evidence, _PROBE_NOTE])
-        voided = voided_probes(claim.prop, claim.model, whole)
-        return verdict.excused_by(PROBE_KEY_MISSED.used(voided))
+        return verdict
 
     def converged(self, check: Callable[[PropertyCheck], Verdict]) -> Verdict:
         """Return the verdict of a check, once final reads that fail it have been repeated."""
@@ -163,8 +162,14 @@ class PropertyCheck:
 
     def _of_property(self) -> Verdict:
         claim = self.claim
+        if self.gathers:
+            self._gather_survivors()
         if claim.window is not None:
-            return self._of_window(claim.window, self.history())
+            verdict = self._of_window(claim.window, self.history())
+            if verdict.result is not Result.PASSED or claim.has_own_model:
+                return verdict
+            covered = self._coverage()
+            return holds_across(claim.prop, verdict, covered.history, covered.faults)
         if not claim.has_own_model:
             return self._of_whole_run()
         if self.gathers and claim.prop in NEED_FINAL_READS:
@@ -190,8 +195,6 @@ class PropertyCheck:
         if prop in OF_MESSAGES:
             at_steps = [each.start for each in record.faults if each.is_at_step]
             verdict = unless_interrupted(verdict, history, at_steps)
-        if self.gathers and verdict.result is Result.PASSED and self._needs_survivors(history):
-            require(record, Survivors(number, with_queues=prop == "linearizable"))
         verdict = self.unless_paged(verdict, history, self._options)
         if reads_finals:
             verdict = self.unless_replica_failed(verdict)
@@ -199,13 +202,26 @@ class PropertyCheck:
             return locked_across(verdict, history, faults)
         return holds_across(prop, verdict, history, faults)
 
-    def _needs_survivors(self, history: History) -> bool:
-        """Return whether only final reads can show that data has survived the restarts."""
-        prop = self.claim.prop
-        if prop == "linearizable":
-            has_deleted = any(each.deletes_reserved_keys for each in self.record.workloads)
-            return has_deleted or lacks_survivors(history, self.faults)
-        return prop in SESSION_PROPERTIES and lacks_sessions(prop, history, self.faults)
+    def _gather_survivors(self) -> None:
+        """Require the reads that could show the damage of a fault, unless a violation is known."""
+        claim, record = self.claim, self.record
+        is_gathered = Survivors(claim.number).key in record.evidence
+        if is_gathered or not record.faults or claim.prop not in OF_REAL_TIME | SESSION_PROPERTIES:
+            return
+        has_deleted = any(each.deletes_reserved_keys for each in record.workloads)
+        need = self._coverage().survivors(claim, has_deleted=has_deleted)
+        # The result of a search with the plan's model is kept, and would not cover the new reads.
+        if need and (claim.has_own_model or self._holds_so_far()):
+            require(record, need)
+
+    def _holds_so_far(self) -> bool:
+        checks, window = replace(self, measures_power=False), self.claim.window
+        if window is None:
+            return checks.check(self.history(), self._options).result is Result.PASSED
+        return checks._of_window(window, self.history()).result is Result.PASSED
+
+    def _coverage(self) -> Coverage:
+        return Coverage.of(self.claim.window, self.history(), self.faults, self.record.whole_run())
 
     def _of_window(self, window: Window, whole: History) -> Verdict:
         prop = self.claim.prop

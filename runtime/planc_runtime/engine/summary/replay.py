@@ -3,9 +3,10 @@
 from collections.abc import Sequence
 from pathlib import Path
 
+from planc_runtime.engine.judge.needs import Survivors
 from planc_runtime.engine.judge.run_results import RunResults
 from planc_runtime.engine.record.completeness import require_whole
-from planc_runtime.engine.record.entries import Closed, Comparable, Entry, Examined
+from planc_runtime.engine.record.entries import Closed, Comparable, Entry, Examined, Gathered
 from planc_runtime.engine.record.facts import NodeFacts
 from planc_runtime.engine.record.run_record import history_at
 from planc_runtime.engine.record.stored_record import HISTORY, read_entries
@@ -68,12 +69,20 @@ def _replay_run(folder: Path, stored: ScenarioSummary) -> FinishedRun:
             run_results.record.history = history_at(operations, run_results.record.progress)
         if not isinstance(entry, Examined):
             run_results.append(entry)
-        elif need := run_results.examine(entry.number):
-            raise ValueError(f"the record lacks the evidence `{need.kind}` for its history")
+        else:
+            _examine(run_results, entry.number)
     summary = stored.model_copy(update={"other_run": None})
     summarize(summary, run_results, Accounts(context=stored.context))
     comparable = run_results.record.all(Comparable)
     return FinishedRun(summary, RunNotes.of(comparable[-1]) if comparable else RunNotes())
+
+
+def _examine(run_results: RunResults, number: int) -> None:
+    while need := run_results.examine(number):
+        if not isinstance(need, Survivors):
+            raise ValueError(f"the record lacks the evidence `{need.kind}` for its history")
+        # This need only adds reads, and the stored history has all that it will ever get.
+        run_results.append(Gathered(*need.key, None))
 
 
 def _name_first_cluster(entries: Sequence[Entry], operations: Sequence[Operation]) -> None:

@@ -8,7 +8,8 @@ import time
 
 from reference import Service, Status
 
-OUTAGE, LONG_LAG = 20.0, 3.0
+OUTAGE = 20.0
+LAGS = {"stale_reads": 1, "stale_after_probe": 1, "long_lag": 3}
 
 
 class Waking(Service):
@@ -44,9 +45,11 @@ class Waking(Service):
     async def on_write(self, key, value):
         if self.is_out():
             return Status(503)
+        if self.has("stale_after_probe") and key == "planc-probe":
+            self.woke_at = time.monotonic()
         if self.has("late_writes") and self.has_just_woken(1):
             asyncio.get_running_loop().call_later(0.05, self.values.update, {key: value})
-        elif not (self.has("fixed_keys") and key == "planc-probe"):
+        else:
             is_number = not self.has("numbers_only") or str(value).isdecimal()
             self.previous[key], self.values[key] = self.values.get(key), value if is_number else 0
         return None
@@ -56,7 +59,7 @@ class Waking(Service):
             return Status(503)
         if self.is_wrong():
             return "nobody wrote this"
-        lag = {"stale_reads": 1, "long_lag": LONG_LAG}.get(self.behaviour, 0)
+        lag = LAGS.get(self.behaviour, 0)
         if self.has_just_woken(lag) and key != "planc-probe":
             return self.previous.get(key)
         return self.values.get(key)
