@@ -120,31 +120,6 @@ CATCH_UP = ExcuseRule(
     "round",
     "acknowledged data was missing from {reads} for {seconds:.1f} s ({count})",
 )
-AVOIDED_NODE = ExcuseRule(
-    "avoided node",
-    "A property such as `linearizable` ignores the final reads at a node that the load never asks. "
-    "With `route leader`, for example, a follower may be stale by design. A check for lost data "
-    "still judges that follower, unless the workload's `nodes` leaves it out.",
-    "`expect history is replicas-equal`",
-    "final read",
-    "the check leaves out {count} at nodes that the client avoids",
-)
-PROBE_KEY_MISSED = ExcuseRule(
-    "probe key",
-    "A read of the key `planc-probe` may miss its write if the store never returns that key, "
-    "converts its value, or is shared with other runs. A store may be made only for its own data.",
-    "a `write` that stores any key and value",
-    "read",
-    "the check leaves out {count} of `planc-probe`, whose value the store did not keep",
-)
-UNSUPPORTED_KEY = ExcuseRule(
-    "unsupported key",
-    "Writes to the extra keys of planc's load are not checked if the store has never held such a "
-    "key. An SQL `update` of a row that does not exist succeeds, and stores nothing.",
-    "a `write` that creates its key",
-    "acknowledged write",
-    "the check leaves out {count} to extra keys, which the store never held",
-)
 INTERRUPTED_TAKE = ExcuseRule(
     "interrupted take",
     "One message may be missing for each `dequeue` that a fault at a step has interrupted. That "
