@@ -9,7 +9,6 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass, field
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.catch_up_time import seconds_to_catch_up
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.judge.needs import RepeatedCallReads, RepeatedReads
 from planc_runtime.engine.nodes.topology import Topology
@@ -18,6 +17,7 @@ from planc_runtime.engine.record.entries import CatchUp
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.history import History
 from planc_runtime.interfaces.reply_class import KEY_MISSING
+lazy from planc_runtime.checkers.catch_up_time import seconds_to_catch_up
 lazy from planc_runtime.engine.evidence.confirming_reads import ConfirmingReads
 
 _FIRST_PAUSE = 0.05

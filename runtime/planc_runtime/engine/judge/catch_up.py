@@ -4,13 +4,13 @@ from collections.abc import Hashable
 from dataclasses import replace
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.catch_up_time import OVERDUE
 from planc_runtime.engine.record.entries import CatchUp
 from planc_runtime.engine.record.facts import ReadBack
 from planc_runtime.history import History
 from planc_runtime.history.verdict import Result, Verdict
 from planc_vocabulary.excuses import CATCH_UP
 from planc_vocabulary.result_kinds import ResultKind
+lazy from planc_runtime.checkers.catch_up_time import OVERDUE
 
 
 def keys_behind(verdict: Verdict, history: History) -> set[Hashable]:

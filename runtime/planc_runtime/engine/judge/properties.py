@@ -8,7 +8,6 @@ from math import inf
 from typing import Any
 
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
-from planc_runtime.checkers.dropped_keys import unless_keys_dropped
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.probe_evidence import on_route, probe_histories
 from planc_runtime.checkers.verdicts import vacuous
@@ -31,7 +30,6 @@ from planc_runtime.engine.judge.needs import (
     require,
 )
 from planc_runtime.engine.judge.selection import no_mark, shared_history, unless_silent
-from planc_runtime.engine.judge.survivors import Coverage
 from planc_runtime.engine.record.claims import Property
 from planc_runtime.engine.record.entries import Uncovered
 from planc_runtime.engine.record.run_record import RunRecord
@@ -47,11 +45,13 @@ from planc_vocabulary.windowed_properties import (
     SESSION_PROPERTIES,
     WINDOWED_PROPERTIES,
 )
+lazy from planc_runtime.checkers.dropped_keys import unless_keys_dropped
 lazy from planc_runtime.checkers.sessions.across_restarts import in_sessions
 lazy from planc_runtime.checkers.windowed_history import windowed
 lazy from planc_runtime.engine.judge.interrupted_takes import unless_interrupted
 lazy from planc_runtime.engine.judge.leases import Leases, as_doubt_about_sessions
 lazy from planc_runtime.engine.judge.paged_reads import unless_paged
+lazy from planc_runtime.engine.judge.survivors import Coverage
 
 LOST = "no-acknowledged-write-lost"
 _WINDOW_EDGE_NOTE = (
