@@ -28,7 +28,6 @@ class Scope(StrEnum):
     """What an exemption covers. A node's callers are those that depend on it, also indirectly."""
 
     CALLERS = "that node and its callers"
-    CHANGES = "the changes on that node and its callers, if another operation works"
     NAMED = "the workloads and operations that the line covers"
     FAULT = "that fault"
     OPERATION = "that operation"
@@ -55,7 +54,6 @@ REMOVING = HEALED_BY_START | FREEZING | {"isolate"}
 """The faults that take a node out of its cluster, and leave the others as they are."""
 _PLANNED = frozenset({Checked.LOAD})
 _LOADS = _PLANNED | {Checked.EXTENDED_LOAD}
-_EXHAUSTING = frozenset(kind for kind, e in FAULTS.items() if e.may_kill and e.lasts)
 
 NEVER_HEALED = Exemption(
     "never healed",
@@ -81,14 +79,6 @@ SYNC_IN_DOUBT = Exemption(
     Scope.CALLERS,
     _PLANNED | {Checked.FLOW},
     frozenset({"fail_fsync"}),
-)
-EXHAUSTED = Exemption(
-    "exhausted node",
-    "A node ran out of disk space, memory or files, or its syncs failed. It may stay read-only.",
-    "{node} may stay read-only after {line}",
-    Scope.CHANGES,
-    _PLANNED,
-    _EXHAUSTING,
 )
 EXITED = Exemption(
     "exited node",
@@ -207,7 +197,6 @@ EXEMPTIONS = (
     NEVER_HEALED,
     DAMAGED_FILES,
     SYNC_IN_DOUBT,
-    EXHAUSTED,
     EXITED,
     ALLOWED,
     RESTARTED,

@@ -14,7 +14,6 @@ _RECOVERY_EXEMPTIONS = (
     "never healed",
     "damaged files",
     "sync in doubt",
-    "exhausted node",
     "exited node",
     "allowed outage",
     "later restart",

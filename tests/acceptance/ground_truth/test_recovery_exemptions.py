@@ -81,19 +81,7 @@ EXAMPLES = {
         {
             "another node": PAIR.plus(timeline=FAILED_SYNCS.format("n2")),
             "after a restart": RUINED.plus(timeline=FAILED_SYNCS.format("n1")),
-        },
-    ),
-    "exhausted": Example(
-        table.EXHAUSTED,
-        replace(UNWRITABLE, timeline=FULL_DISK),
-        "recovery of `write` on store was not checked: n1 may stay read-only after {line}",
-        "fill disk",
-        {
-            "reads": Case("breaks=read", timeline=FULL_DISK),
-            "all operations": replace(RUINED, timeline=FULL_DISK),
-            "another node": replace(UNWRITABLE, nodes=2).plus(
-                timeline=FULL_DISK.replace("n1", "n2")
-            ),
+            "a full disk": replace(UNWRITABLE, timeline=FULL_DISK),
         },
     ),
     "exited": Example(

@@ -93,10 +93,6 @@ EXEMPTING: dict[table.Exemption, list[Edit]] = {
         (run(f"at 1s {FLIP} n1"), "of n1", "of n1, n2"),
     ],
     table.SYNC_IN_DOUBT: [beside("at 5s fail fsync of n1 for 1s")],
-    table.EXHAUSTED: [
-        beside("at 5s fill disk of n1 for 1s"),
-        beside("at 1s fail fsync of n1 for 500ms"),
-    ],
     table.RESTARTED: [
         beside("at 5s restart n1"),
         beside("at 5s crash n2 for 1s"),
@@ -123,6 +119,7 @@ STRENGTHENING: list[Edit] = [
     beside("at 5s crash n1 for 1s"),
     beside("at 1s isolate n2 for 500ms"),
     beside("at 5s isolate n2"),
+    beside("at 5s fill disk of n1 for 1s"),
     beside(f"at 1500ms {FLIP} n1", run(f"at 1s {FLIP} n1", CRASH)),
     beside(f"at 2500ms expect {READ} fails"),
     after(f"expect {READ} has code == 500"),

@@ -99,7 +99,7 @@ def _of_operation(operation: SuspectOperation) -> Excuse | None:
     # Errors that were usual before the faults may be this service's way to refuse.
     if operation.depends_on_state and (operation.may_block or operation.had_errors):
         return Excuse(table.DEPENDS_ON_STATE)
-    return _first(_caused(table.EXHAUSTED, operation.upstream.faults), operation.upstream.checked)
+    return None
 
 
 def _of_reply(reply: ProbeReply) -> Excuse | None:

@@ -61,7 +61,6 @@ class SuspectOperation:
     may_block: bool
     had_errors: bool
     """True if it has had errors before the faults, and has not mostly succeeded then."""
-    upstream: Upstream
 
 
 @dataclass(frozen=True, slots=True)

@@ -314,7 +314,6 @@ class LastingErrors:
             depends_on_state=depends_on_state(client, name),
             may_block=may_block(client, name),
             had_errors=bool(suspect.tolerance.errors) and not ending.has_mostly_worked(suspect),
-            upstream=self.circumstances.of_nodes(suspect.nodes, self.circumstances.of_loads),
         )
 
     def _deposed(self, ending: LoadEnding) -> str:

@@ -166,7 +166,6 @@ RULES = {
     table.NEVER_HEALED: Rule(_never_healed, _OF_TIMELINE),
     table.DAMAGED_FILES: Rule(_injected, _OF_TIMELINE),
     table.SYNC_IN_DOUBT: Rule(_sync_in_doubt, _OF_TIMELINE),
-    table.EXHAUSTED: Rule(_injected, _OF_TIMELINE),
     table.EXITED: Rule(_exited, frozenset({"mortal", "service", "cluster", "nodes"})),
     table.ALLOWED: Rule(_allowed, frozenset({"allowance"})),
     table.RESTARTED: Rule(_restarted, _OF_TIMELINE),
