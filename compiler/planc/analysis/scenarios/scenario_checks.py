@@ -5,11 +5,11 @@ uses are valid.
 from functools import partial
 
 from planc import model as m
-from planc.analysis.allowance_checks import check_allowed_requests
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.names.scenario_dependencies import dependencies_of
 from planc.analysis.names.symbol_tables import FileSymbols, Symbol
+from planc.analysis.scenarios.allowed_requests import check_allowed_requests
 from planc.analysis.scenarios.changed_clusters import with_dependents
 from planc.analysis.scenarios.idle_workers import allows_idle_workers, report_idle_worker
 from planc.analysis.scenarios.scenario_workers import ScenarioWorkers
