@@ -11,7 +11,8 @@ from dataclasses import replace
 
 from planc_runtime.checkers import STREAM_PROPERTIES
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.history import History, Operation, Outcome
+from planc_runtime.checkers.operation_formatting import value_text
+from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation import READS
 from planc_runtime.history.operation_kinds import (
     AT_FOLLOWER,
@@ -24,6 +25,7 @@ from planc_runtime.history.operation_kinds import (
 )
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.final_read_properties import NEED_DRAIN, NEED_FINAL_READS, OF_FINAL_STATE
+from planc_vocabulary.phrases import first_few
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
 _OF_REGISTERS = SESSION_PROPERTIES | {"linearizable", "sequential"}
@@ -69,6 +71,38 @@ def probe_histories(prop: str, model: object, history: History) -> Iterator[Hist
         yield _with_probes(prop, on_route(prop, History(of_data)).operations)
     if _covers_probe_key(prop, model):
         yield from (_with_probes(prop, operations) for operations in by_cluster.values())
+
+
+def unless_keys_dropped(verdict: Verdict, history: History) -> Verdict:
+    """Withdraw a pass if a reserved key, or the key of the last probe, was not found.
+
+    An SQL `update` of a row that does not exist succeeds, and stores nothing. So does a store that
+    drops long keys, or all writes since its restart. Only the plan can tell these apart.
+    """
+    if verdict.result is not Result.PASSED or not (keys := _dropped_keys(history)):
+        return verdict
+    reason = (
+        f"the store acknowledged writes to {first_few(keys, 3)}, which planc has added, and kept "
+        "none of them: if it holds only certain keys, let `write` fail for the others, as with "
+        "`fails when changed == 0`"
+    )
+    return Verdict(Result.INCONCLUSIVE, reason, verdict.wanted)
+
+
+def _dropped_keys(history: History) -> list[str]:
+    void = [each for each in history if each.error_class is ReplyClass.VOID]
+    if not void:
+        return []
+    keys = [value_text(each.key) for each in void if each.f == "final_read"]
+    # A probe is repeated until it finds its value, so only its last read tells.
+    last_probes = {
+        each.cluster: each
+        for each in history
+        if is_probe(each) and PROBE_KEY in each.args and verb_of(each) == "read"
+    }
+    if any(o.error_class is ReplyClass.VOID and o.value is None for o in last_probes.values()):
+        keys.append(PROBE_KEY)
+    return list(dict.fromkeys(keys))
 
 
 def _covers_probe_key(prop: str, model: object) -> bool:

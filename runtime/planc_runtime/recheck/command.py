@@ -21,10 +21,9 @@ from planc_host.git_exclusion import exclude_bytecode
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.catch_up_time import seconds_to_catch_up
-from planc_runtime.checkers.dropped_keys import unless_keys_dropped
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.probe_evidence import on_route, probe_histories
+from planc_runtime.checkers.probe_evidence import on_route, probe_histories, unless_keys_dropped
 from planc_runtime.checkers.sessions.across_restarts import in_sessions
 from planc_runtime.checkers.transactions.levels import LEVELS
 from planc_runtime.detection_power import with_power

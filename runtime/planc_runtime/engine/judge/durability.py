@@ -6,6 +6,7 @@ from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.durability_coverage_check import Evidence
+from planc_runtime.checkers.probe_evidence import unless_keys_dropped
 from planc_runtime.engine.judge.catch_up import with_catch_up, with_probe_lag
 from planc_runtime.engine.judge.combinators import worst
 from planc_runtime.engine.judge.fault_evidence import (
@@ -18,7 +19,6 @@ from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.verdict import Result, Verdict
 lazy from planc_runtime.checkers.catch_up_time import seconds_to_catch_up
-lazy from planc_runtime.checkers.dropped_keys import unless_keys_dropped
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,7 +9,7 @@ from typing import Any
 
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
 from planc_runtime.checkers.durability_coverage_check import Fault
-from planc_runtime.checkers.probe_evidence import on_route, probe_histories
+from planc_runtime.checkers.probe_evidence import on_route, probe_histories, unless_keys_dropped
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.engine.judge.catch_up import keys_behind, with_catch_up, with_probe_lag
 from planc_runtime.engine.judge.checker_runner import run_checker
@@ -45,7 +45,6 @@ from planc_vocabulary.windowed_properties import (
     SESSION_PROPERTIES,
     WINDOWED_PROPERTIES,
 )
-lazy from planc_runtime.checkers.dropped_keys import unless_keys_dropped
 lazy from planc_runtime.checkers.sessions.across_restarts import in_sessions
 lazy from planc_runtime.checkers.windowed_history import windowed
 lazy from planc_runtime.engine.judge.interrupted_takes import unless_interrupted
