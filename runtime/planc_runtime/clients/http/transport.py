@@ -55,6 +55,12 @@ from planc_vocabulary.operation_verbs import VERBS
 
 CONNECT_SHARE = 0.5
 """Share of an operation's timeout that one connect may use. The rest is left for other nodes."""
+MAX_IDLE = 0.9
+"""Seconds after which an idle connection is replaced. Servers close theirs after 1 s or more.
+
+A request that crosses such a close is lost. Browsers then repeat it, but that could apply a change
+twice, and would hide a server that drops requests which it has read.
+"""
 _JSON, _TEXT = frozenset({"json"}), frozenset({"text"})
 _NOT_FOUND = (404, 410)
 _MAX_CACHED_HEADS = 1024
@@ -70,7 +76,9 @@ class HttpTransport:
         self._spec = spec
         self._requests = RequestEncoder(spec.headers)
         self._jar, self._site = spec.jar, site_name(spec.headers)
-        self._pool = ConnectionPool(ResponseParser, spec.timeout * CONNECT_SHARE, spec.reply_cuts)
+        self._pool = ConnectionPool(
+            ResponseParser, spec.timeout * CONNECT_SHARE, spec.reply_cuts, MAX_IDLE
+        )
         self._origin: Endpoint | None = None
         """The destination of the last request, if it had an absolute URL."""
         self._nodes: Sequence[Endpoint] = ()

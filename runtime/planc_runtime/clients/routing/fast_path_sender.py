@@ -72,7 +72,12 @@ class Sender:
     def send(self, args: Arguments, now: float) -> bool:
         """Implements the fast-path sender protocol of the client interface."""
         connection, route = self.connection, self._route
-        if connection is None or not connection.idle or self._at != route.at or not self.sticky:
+        if (
+            connection is None
+            or not connection.is_usable()
+            or self._at != route.at
+            or not self.sticky
+        ):
             if (found := route.ready()) is None:
                 return False
             endpoint, connection = found

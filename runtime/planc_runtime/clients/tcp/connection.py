@@ -3,12 +3,13 @@
 import asyncio
 from collections.abc import Callable
 from functools import partial
+from math import inf
 from typing import Any, Protocol
 
 from planc_runtime.clients.errors import MAX_REPLY, NoResponse, NotSent, ReplyTooLarge
 from planc_runtime.clients.http.parser import CutResponse, HttpResponse, ResponseParser
 from planc_runtime.clients.spec import Endpoint
-from planc_runtime.clients.tcp.epoll_transport import StreamProtocol, connect
+from planc_runtime.clients.tcp.epoll_transport import SocketTransport, StreamProtocol, connect
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.clients.tls.encrypted_transport import connect_tls
 from planc_runtime.clients.tls.errors import UncleanClose
@@ -42,8 +43,13 @@ class Parser(Protocol):
 class TcpConnection(asyncio.Protocol):
     """A TCP connection with at most one outstanding request."""
 
-    def __init__(self, reader: Parser, place: str, was_cut: WasCut | None = None) -> None:
-        """`place` is the remote `host:port`. `was_cut` says whether a fault may have closed it."""
+    def __init__(
+        self, reader: Parser, place: str, was_cut: WasCut | None = None, max_idle: float = inf
+    ) -> None:
+        """`place` is the remote `host:port`. `was_cut` says whether a fault may have closed it.
+
+        After `max_idle` seconds without data, the connection carries no further request.
+        """
         self.place = place
         self._was_cut = was_cut
         self.idle = False
@@ -64,6 +70,12 @@ class TcpConnection(asyncio.Protocol):
         self._timer: asyncio.TimerHandle | None = None
         self.clock: Callable[[], float] = self._loop.time
         """The clock of the deadlines that are passed to `begin`."""
+        self._max_idle = max_idle
+        self._expiry = inf
+
+    def is_usable(self) -> bool:
+        """Return whether the connection is idle, and its server is not about to close it."""
+        return self.idle and self._loop.time() < self._expiry
 
     def begin(
         self,
@@ -114,6 +126,12 @@ class TcpConnection(asyncio.Protocol):
         if self._transport is not None:
             self._transport.abort()
 
+    def retire(self) -> None:
+        """Close a connection that has been idle for too long."""
+        if isinstance(self._transport, SocketTransport):
+            self._transport.release_port()
+        self.abort()
+
     def _loop_deadline(self) -> float:
         """Convert the request's deadline to event loop time."""
         # This clock is read first, so time that passes between the reads cannot shorten the
@@ -150,6 +168,7 @@ class TcpConnection(asyncio.Protocol):
         self.idle = True
 
     def data_received(self, data: bytes) -> None:
+        self._expiry = self._loop.time() + self._max_idle
         if (fast_handler := self._fast_handler) is not None and not self.idle:
             if fast_handler(data):
                 return
@@ -205,9 +224,14 @@ class ConnectionPool:
     """The connections of one client, with at most one per node."""
 
     def __init__(
-        self, reader: Callable[[], Parser], connect_timeout: float, cuts: ReplyCuts | None = None
+        self,
+        reader: Callable[[], Parser],
+        connect_timeout: float,
+        cuts: ReplyCuts | None = None,
+        max_idle: float = inf,
     ) -> None:
-        """`connect_timeout` is in seconds."""
+        """The times are in seconds. A connection that has been idle for `max_idle` is replaced."""
+        self._max_idle = max_idle
         self._reader = reader
         self._connect_timeout = connect_timeout
         self._cuts = cuts
@@ -216,17 +240,21 @@ class ConnectionPool:
     def ready(self, endpoint: Endpoint) -> TcpConnection | None:
         """Return the connection to a node if it can carry a request immediately."""
         known = self._connections.get(endpoint.node)
-        return known if known is not None and known.idle and known.reusable else None
+        return known if known is not None and known.is_usable() and known.reusable else None
 
     async def to(self, endpoint: Endpoint, port: int | None) -> TcpConnection:
         """Return a connection to a node. Raises NotSent if none can be opened."""
         known = self._connections.get(endpoint.node)
         if known is not None and not known.reusable:
             await known.settle()
+        if known is not None and known.idle and not known.is_usable():
+            known.retire()
         if known is None or not known.idle:
-            # There is no connection, or the server closed it while idle. Nothing was sent on it.
+            # There is no connection, or it was closed while idle. Nothing was sent on it.
             was_cut = self._cuts.watch(endpoint.address, port) if self._cuts else None
-            known = TcpConnection(self._reader(), host_port(endpoint.address, port), was_cut)
+            known = TcpConnection(
+                self._reader(), host_port(endpoint.address, port), was_cut, self._max_idle
+            )
             await open_connection(
                 known, endpoint.address, port, self._connect_timeout, endpoint.tls
             )

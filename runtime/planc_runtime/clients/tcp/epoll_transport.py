@@ -11,6 +11,7 @@ import asyncio
 import contextlib
 import select
 import socket
+import struct
 from collections.abc import Callable
 from typing import Any, ClassVar, Protocol
 from weakref import WeakKeyDictionary
@@ -19,6 +20,10 @@ _INITIAL_READ = 1 << 14
 """Initial read size in bytes. It grows when a read fills the buffer."""
 _LARGE_READ = 1 << 18
 _READABLE = getattr(select, "EPOLLIN", 1)
+_MANY_CONNECTIONS = 100
+"""A closed connection occupies its port for a minute, and a host has about 28,000 ports for one
+destination. So many clients could use them up by replacing their connections each second."""
+_NO_LINGER = struct.pack("ii", 1, 0)
 
 
 class StreamProtocol(Protocol):
@@ -48,6 +53,10 @@ class Poller:
         if loop not in cls._of:
             cls._of[loop] = cls(loop)
         return cls._of[loop]
+
+    @property
+    def is_crowded(self) -> bool:
+        return len(self._transports) >= _MANY_CONNECTIONS
 
     def add(self, transport: SocketTransport, descriptor: int) -> None:
         if self._epoll is None:
@@ -157,6 +166,16 @@ class SocketTransport:
             self._descriptor = -1
             self.open = False
             self.socket.close()
+
+    def release_port(self) -> None:
+        """Let the following `abort` free the port at once, if ports may become scarce.
+
+        That takes a reset. It follows the end of the stream, which is all that the server reads.
+        """
+        if self._poller.is_crowded:
+            with contextlib.suppress(OSError):
+                self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
+                self.socket.shutdown(socket.SHUT_WR)
 
     def flush(self, events: int) -> bool:
         """Send pending data if the socket takes it, and return whether there is more to handle."""
