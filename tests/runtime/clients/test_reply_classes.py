@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 import planc_runtime.api as planc
+from planc_runtime.checkers.measures import counted
 from planc_runtime.checkers.realtime_order import was_refused
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec
 from planc_runtime.clients.flows.flow_steps import flow_steps
@@ -19,7 +20,7 @@ from planc_runtime.clients.python import Conflict, PythonTransport, Refused
 from planc_runtime.clients.redis.transport import RedisTransport
 from planc_runtime.clients.sql.driver import _to_sql_error
 from planc_runtime.clients.sql.transport import SqlTransport, TransactionAborted
-from planc_runtime.engine.clients.answers import Answer, answer_of
+from planc_runtime.engine.clients.answers import Answer, answer_to
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.jsonl import decode, encode
@@ -102,13 +103,17 @@ def test_a_condition_for_any_error_changes_no_class(
 
 
 @pytest.mark.parametrize("found", [each for each in ReplyClass if each != ReplyClass.NOT_FOUND])
-def test_recovery_and_the_measures_agree_on_what_is_served(found: ReplyClass) -> None:
+@pytest.mark.parametrize("extra", [{}, {"refused_by_all": True}], ids=["at once", "retried"])
+def test_recovery_and_the_measures_agree_on_what_is_served(
+    found: ReplyClass, extra: dict[str, bool]
+) -> None:
     operations = {"cas": DeclaredOperation("cas", ("k", "old", "new"))}
     operation = recorded(Reply(Outcome.FAIL, error="some words", error_class=found))
+    operation.extra = extra
 
-    answer = answer_of(Client("kv", "http", operations=operations), "cas", found)
+    answer = answer_to(Client("kv", "http", operations=operations), operation)
 
-    assert (answer is Answer.SERVED) == operation.served
+    assert (answer is Answer.SERVED) == counted("availability", [operation], None)[0].served
 
 
 @pytest.mark.parametrize(

@@ -4,6 +4,8 @@ from enum import Enum, auto
 
 from planc_runtime.engine.clients.sent_operations import is_read, only_reads
 from planc_runtime.history.http_not_found import CREATING_VERBS
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import REFUSED_BY_ALL
 from planc_runtime.interfaces.reply_class import SERVED, UNANSWERED, ReplyClass
 from planc_runtime.plan.declarations.entities import Client
 from planc_vocabulary.operation_verbs import VERBS
@@ -30,6 +32,12 @@ def answer_of(client: Client, operation: str, found: ReplyClass) -> Answer:
     if found in SERVED or (found is ReplyClass.NOT_FOUND and _may_find_nothing(client, operation)):
         return Answer.SERVED
     return Answer.SILENCE if found in _SILENT else Answer.ERROR
+
+
+def answer_to(client: Client, request: Operation) -> Answer:
+    """Return what a recorded request says. planc's own retry does not undo a refusal by all."""
+    answer = answer_of(client, request.f, request.reply_class)
+    return Answer.SILENCE if answer is Answer.SERVED and REFUSED_BY_ALL in request.extra else answer
 
 
 def _may_find_nothing(client: Client, operation: str) -> bool:

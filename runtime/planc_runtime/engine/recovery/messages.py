@@ -11,6 +11,9 @@ from planc_runtime.engine.recovery.probes import Outage
 from planc_runtime.engine.recovery.suspects import Suspect, answers_to, is_served
 from planc_vocabulary.allowances import OUTAGE, Allowance
 from planc_vocabulary.phrases import plural
+lazy from planc_runtime.checkers.measures.sample_filtering_and_reclassification import (
+    with_first_answers,
+)
 
 
 def still_failing(outage: Outage, seconds: float, healed: float) -> str:
@@ -36,7 +39,8 @@ def errors_after(suspect: Suspect, healed: float) -> list[str]:
     requests = plural(len(since), f"`{suspect.operation}` request")
     key = f" for {value_text(since[-1].key)}" if suspect.is_of_key else ""
     nodes = ", ".join(sorted(each.display_name for each in suspect.nodes))
-    errors = describe_errors([each for each in since if not is_served(suspect.workload, each)])
+    unserved = [each for each in since if not is_served(suspect.workload, each)]
+    errors = describe_errors(with_first_answers(unserved))
     return [f"of {requests}{key} to {nodes} after the heal, {errors}"]
 
 

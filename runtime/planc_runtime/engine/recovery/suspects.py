@@ -13,6 +13,7 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.clients.answers import (
     Answer,
     answer_of,
+    answer_to,
     depends_on_state,
     is_read_only,
     may_block,
@@ -92,7 +93,7 @@ class Suspect:
 
 
 def is_served(workload: Workload, request: Operation) -> bool:
-    return answer_of(workload.client, request.f, request.reply_class) is Answer.SERVED
+    return answer_to(workload.client, request) is Answer.SERVED
 
 
 def is_declined(client: Client, operation: str, found: ReplyClass) -> bool:
@@ -122,7 +123,7 @@ def _mostly_succeed(requests: Sequence[Operation]) -> bool:
 
 
 def answers_to(workload: Workload, requests: Sequence[Operation]) -> list[Answer]:
-    return [answer_of(workload.client, each.f, each.reply_class) for each in requests]
+    return [answer_to(workload.client, each) for each in requests]
 
 
 def requests_by_operation(history: History, workload: Workload) -> dict[str, list[Operation]]:
