@@ -276,7 +276,9 @@ def test_a_limit_is_no_race(project: Path, traits: str) -> None:
 
 def test_a_quota_that_the_declared_load_barely_exceeds(project: Path) -> None:
     # The stress run sends 61 writes. The declared run sends 60, so its ending is not suspect.
-    case = replace(NO_FAULT.plus(traits="quota=56 error=403"), load="clients 8\n think 410ms")
+    case = replace(
+        NO_FAULT.plus(traits="quota=56 error=403"), load="clients 8\n think 410ms", seed=14
+    )
 
     summary = case.run(project).summary
 
