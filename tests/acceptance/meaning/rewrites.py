@@ -44,7 +44,9 @@ def name_value(plan: str) -> Iterator[str]:
             if isinstance(value, n.Name | n.Number):
                 continue
             edited, start = _replaced(plan, [value], name), statement.span.start
-            yield f"{edited[:start]}let {name} = {_text(plan, [value])}\n{edited[start:]}"
+            # A `within` that is indented further than the line above it would continue that line.
+            indent = " " * (statement.span.column - 1)
+            yield f"{edited[:start]}let {name} = {_text(plan, [value])}\n{indent}{edited[start:]}"
 
 
 def rename_variable(plan: str) -> Iterator[str]:
