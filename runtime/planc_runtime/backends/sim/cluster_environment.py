@@ -17,6 +17,7 @@ from planc_runtime.backends.sim.networking import native_sockets
 from planc_runtime.backends.sim.networking.network import Network
 from planc_runtime.backends.sim.node import SimNode
 from planc_runtime.backends.sim.processes.module_isolation import PrivateState
+from planc_runtime.backends.sim.processes.native_execution import NativeExecution
 from planc_runtime.backends.sim.processes.node_process_lifecycle import Incarnation
 from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
@@ -60,6 +61,7 @@ class SimWorld(FaultMixin, WatchedWorld):
         self.real_sockets = native_sockets.real_sockets()
         """The sockets of this interpreter that existed before the run."""
         native_sockets.take_address_error()
+        self._native_execution = NativeExecution()
         loop.kernel = self._process("kernel", Host("kernel", "10.77.255.254", 0.0))
         loop.controller = self._host_process(CONTROLLER, "10.77.255.1")
         loop.processes = [loop.controller]
@@ -72,16 +74,21 @@ class SimWorld(FaultMixin, WatchedWorld):
 
     @property
     def refused(self) -> Sequence[NotSupported]:
-        self._refuse_real_sockets(None)
+        self._refuse_unowned(None)
         return self.loop.refused
 
     def hindrances(self) -> Sequence[str]:
         """See `IsolatesFiles`."""
         return hindrances.noted() + (Entered.view.stale_readers() if Entered.view else [])
 
-    def _refuse_real_sockets(self, node: str | None) -> None:
-        if self.incarnations and native_sockets.real_sockets() - self.real_sockets:
+    def _refuse_unowned(self, node: str | None) -> None:
+        """Refuse the run if C code has created anything that the end of a node would not end."""
+        if not self.incarnations:
+            return
+        if native_sockets.real_sockets() - self.real_sockets:
             self.loop.refused.append(native_sockets.refusal(node))
+        elif refusal := self._native_execution.refusal():
+            self.loop.refused.append(refusal)
 
     def messages(self, focus: Sequence[Collection[float]] = ()) -> Iterator[Mapping[str, Any]]:
         return self.network.messages.rows(focus)
@@ -223,7 +230,7 @@ class SimWorld(FaultMixin, WatchedWorld):
 
     def _incarnation_ended(self, incarnation: Incarnation) -> None:
         self.loop.processes.remove(incarnation)
-        self._refuse_real_sockets(incarnation.name)
+        self._refuse_unowned(incarnation.name)
         self.report(
             "ended", incarnation.name, pid=incarnation.pid, status=incarnation.exited.result()
         )

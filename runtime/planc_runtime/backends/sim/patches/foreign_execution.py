@@ -15,20 +15,21 @@ import subprocess
 from functools import wraps
 from typing import Any
 
-from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
+from planc_runtime.backends.sim.processes.native_execution import HELP, StartedByPython
 from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.unsupported import raise_unsupported, unsupported_function
 
-_HELP = f"run the plan with {ON_LOCAL}, where nodes are real processes"
 _SUBPROCESS = "start a subprocess"
+_FORK = "fork"
 _RAW_THREAD = "start a thread without `threading.Thread`"
 _REAL_SIGNALS = "send or await a signal through the kernel"
+_THREAD_LIMIT = "OMP_NUM_THREADS"
 
 _PRIMITIVES = (
     (_SUBPROCESS, os, ("system", "posix_spawn", "posix_spawnp")),
     (_SUBPROCESS, _posixsubprocess, ("fork_exec",)),
-    ("fork", os, ("fork", "forkpty")),
+    (_FORK, os, ("fork", "forkpty")),
     ("replace its program", os, ("execv", "execve")),
     (_RAW_THREAD, _thread, ("start_new", "start_new_thread", "start_joinable_thread")),
     ("start another interpreter", _interpreters, ("create",)),
@@ -48,7 +49,9 @@ def apply(patches: Patches) -> None:
     for what, module, names in _PRIMITIVES:
         for name in names:
             if real := getattr(module, name, None):
-                patches.function(module, name, _refused(real, what))
+                allowed = _noting_process(real) if what in (_SUBPROCESS, _FORK) else real
+                patches.function(module, name, _refused(allowed, what))
+    _keep_numeric_libraries_serial(patches)
     patches.function(signal, "alarm", _timer(signal.alarm, 0))
     patches.function(signal, "setitimer", _timer(signal.setitimer, 1))
     patches.set(ctypes.CDLL, "__getitem__", _look_up(ctypes.CDLL.__getitem__))
@@ -61,8 +64,27 @@ def apply(patches: Patches) -> None:
     patches.when_imported("multiprocessing.process", refuse_start)
 
 
+def _keep_numeric_libraries_serial(patches: Patches) -> None:
+    """Otherwise, the mere import of NumPy starts a pool of threads."""
+    if _THREAD_LIMIT not in os.environ:
+        os.putenv(_THREAD_LIMIT, "1")
+        patches.undo(os.unsetenv, _THREAD_LIMIT)
+
+
+def _noting_process(real: Any) -> Any:
+    """Wrap a function with which the scenario's own code may start a process."""
+
+    def start(*args: Any, **keywords: Any) -> Any:
+        result = real(*args, **keywords)
+        # The status that `system` returns is no id, but it also records that there was a child.
+        StartedByPython.processes.add(result[0] if isinstance(result, tuple) else result)
+        return result
+
+    return start
+
+
 def _refused(real: Any, what: str) -> Any:
-    return per_process(real, unsupported_function(what, _HELP), nodes_only=True)
+    return per_process(real, unsupported_function(what, HELP), nodes_only=True)
 
 
 def _timer(real: Any, position: int) -> Any:
@@ -70,7 +92,7 @@ def _timer(real: Any, position: int) -> Any:
 
     def simulated(process: Process, *args: Any) -> Any:
         if args[position]:
-            raise_unsupported(process, "set a timer that sends a signal", _HELP)
+            raise_unsupported(process, "set a timer that sends a signal", HELP)
         return (0.0, 0.0) if position else 0
 
     return per_process(real, simulated, nodes_only=True)
@@ -80,7 +102,7 @@ def _look_up(real: Any) -> Any:
     def simulated(process: Process, self: ctypes.CDLL, name: Any) -> Any:
         function = real(self, name)
         if name in _C_FUNCTIONS:
-            raise_unsupported(process, f"use {name}() through ctypes", _HELP)
+            raise_unsupported(process, f"use {name}() through ctypes", HELP)
         return function
 
     return wraps(real)(per_process(real, simulated, nodes_only=True))

@@ -10,6 +10,7 @@ from typing import Any
 
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.native_execution import StartedByPython
 from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.scheduling.threads import MAIN, Lock, SimThread
 
@@ -29,6 +30,7 @@ def apply(patches: Patches) -> None:
     patches.set(module, "Lock", Lock)
     # The C implementation would block without letting another simulated thread run.
     patches.set(queue, "SimpleQueue", vars(queue)["_PySimpleQueue"])
+    patches.set(threading.Thread, "start", _noting_id(threading.Thread.start))
     for name, method in (("start", _start), ("join", _join), ("is_alive", _is_alive)):
         patches.set(
             threading.Thread, name, _wrap_thread_method(getattr(threading.Thread, name), method)
@@ -47,6 +49,14 @@ def _threads(process: Process) -> list[threading.Thread]:
     own = (process.pid * 1000 + sim_thread.number for sim_thread in process.threads.started)
     active: Any = vars(threading)["_active"]
     return [threading.main_thread(), *(active[number] for number in own if number in active)]
+
+
+def _noting_id(real: Any) -> Any:
+    def start(thread: Any) -> None:
+        real(thread)
+        StartedByPython.threads.add(thread.native_id)
+
+    return start
 
 
 def _wrap_thread_method(real: Any, simulated: Any) -> Any:

@@ -9,7 +9,7 @@ that is not a node, the label of the current context therefore takes precedence.
 
 import threading
 from collections.abc import Callable
-from contextvars import ContextVar
+from contextvars import Context, ContextVar
 
 lazy from planc_runtime.backends.sim.processes.process import Process
 
@@ -32,3 +32,12 @@ PROCESS = _Running()
 def current() -> Process | None:
     """Return the process whose code is running, or None outside a simulation."""
     return PROCESS.get()
+
+
+def outside_simulation[*A, R](function: Callable[[*A], R], *arguments: *A) -> R:
+    """Call planc's own code with the real clock and files, whichever process is running."""
+    before, PROCESS.get = PROCESS.get, CONTEXT_OWNER.get
+    try:
+        return Context().run(function, *arguments)
+    finally:
+        PROCESS.get = before

@@ -23,6 +23,7 @@ from typing import Any
 
 from planc_runtime.backends.sim.halt_errors import ProcessGone, program_line
 from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.native_execution import StartedByPython
 from planc_runtime.backends.sim.scheduling import blocking_retry_loops
 from planc_runtime.backends.sim.scheduling.callbacks import Callback
 from planc_runtime.backends.sim.scheduling.event_loop_waits import EventLoopWait
@@ -111,6 +112,7 @@ class SimThread:
 
     def _run_main(self) -> None:
         self.real = _thread.get_ident()
+        StartedByPython.threads.add(_thread.get_native_id())
         try:
             if not self.process.dead:
                 self.process.run(self._run)
