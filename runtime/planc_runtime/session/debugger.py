@@ -35,11 +35,6 @@ class DebuggerState:
 
 def terminal() -> tuple[TextIO, TextIO] | None:
     """Acquire the terminal and return its reader and writer, or None if there is none."""
-    # Leave the context of a simulated node, in which files and time are simulated too.
-    return contextvars.Context().run(_terminal)
-
-
-def _terminal() -> tuple[TextIO, TextIO] | None:
     leave_lane()
     # The workers of pytest-xdist would all use the terminal at once.
     if "PYTEST_XDIST_WORKER" in os.environ:
@@ -104,23 +99,20 @@ class Debugger(pdb.Pdb):
         return self.do_quit(arg)
 
 
-def stop(frame: FrameType, message: str) -> bool:
-    """Stop at the next line of a frame. Return False if there is no terminal.
+def stop(frame: FrameType, message: str, streams: tuple[TextIO, TextIO]) -> None:
+    """Stop at the next line of a frame, and talk through the streams of `terminal`.
 
     The caller must return immediately, because the debugger steps into whatever it calls next.
     """
-    found = terminal()
-    if found is None:
-        return False
-    debugger = Debugger(*found)
+    debugger = Debugger(*streams)
     debugger.message(message)
     debugger.set_trace(frame)
-    return True
 
 
 def inspect_frame(frame: FrameType, message: str) -> bool:
     """Open the debugger on a frame and then continue. Return False if there is no terminal."""
-    found = terminal()
+    # In the context of a simulated scenario, files and time are simulated too.
+    found = contextvars.Context().run(terminal)
     if found is None:
         return False
     debugger = Debugger(*found)

@@ -10,9 +10,9 @@ from typing import Any
 
 from planc_runtime.backends.sim.halt_errors import program_line
 from planc_runtime.backends.sim.patches.patcher import Patches
-from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.current_process import PROCESS, outside_simulation
 from planc_runtime.backends.sim.processes.process import Process
-from planc_runtime.session.debugger import stop
+from planc_runtime.session.debugger import stop, terminal
 
 
 def apply(patches: Patches) -> None:
@@ -28,10 +28,10 @@ def _stopping(real: Callable[..., Any]) -> Callable[..., Any]:
         if os.environ.get("PYTHONBREAKPOINT") == "0":
             return None
         frame = sys._getframe(1)
+        if (streams := outside_simulation(terminal)) is None:
+            return _skip(process, frame)
         text = f"planc: {process.name} at {process.now():.6f} s, virtual time is stopped"
-        return (
-            None if stop(frame, f"{text}; c continues, q ends the run") else _skip(process, frame)
-        )
+        return stop(frame, f"{text}; c continues, q ends the run", streams)
 
     return set_trace
 

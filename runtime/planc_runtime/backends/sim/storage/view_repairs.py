@@ -8,7 +8,7 @@ from typing import Any
 
 from planc_host.file_view.entered_view import Entered
 from planc_host.system_calls import descriptors
-from planc_runtime.backends.sim.processes.current_process import PROCESS
+from planc_runtime.backends.sim.processes.current_process import outside_simulation
 lazy from planc_host.file_view.repairs import Repairs
 
 _REFUSALS = (errno.EXDEV, errno.EOVERFLOW, errno.EINVAL)
@@ -30,12 +30,11 @@ def repairing(name: str) -> Callable[..., Any]:
             if error.errno not in _REFUSALS or (view := Entered.view) is None:
                 raise
         # The repair is planc's own work, which no simulated disk may see.
-        owner = PROCESS.get
-        Entered.view, PROCESS.get = None, lambda: None
+        Entered.view = None
         try:
-            is_done = _repair(view.repairs(), name, arguments, keywords)
+            is_done = outside_simulation(lambda: _repair(view.repairs(), name, arguments, keywords))
         finally:
-            Entered.view, PROCESS.get = view, owner
+            Entered.view = view
         return None if is_done else call(*arguments, **keywords)
 
     return repaired
