@@ -212,14 +212,19 @@ def flat(value: Any) -> Any:
     return (_as_nodes(value) or value) if is_list else value
 
 
-def _as_nodes(value: Any) -> NodeSet | None:
+def _as_nodes(value: Any, visited: set[int] | None = None) -> NodeSet | None:
+    """Each list is visited once, or else `[s, s]` would double the work at each level."""
     if isinstance(value, NodeSet):
         return value
     if not isinstance(value, list | tuple):
         return NodeSet((value,), single=True) if hasattr(value, "placement") else None
+    visited = visited or set()
+    if id(value) in visited:
+        return NodeSet(())
+    visited.add(id(value))
     parts = []
     for item in value:
-        if (nodes := _as_nodes(item)) is None:
+        if (nodes := _as_nodes(item, visited)) is None:
             return None
         parts.append(nodes)
     return union(parts)
