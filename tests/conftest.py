@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
+from hypothesis.internal.constants_ast import Constants
 
 from planc_host.platform_support import host_system
 from planc_host.startup_tuning import postpone_collections, resume_collections
@@ -24,6 +26,9 @@ settings.register_profile("same", settings.get_profile("planc"), derandomize=Tru
 
 SAME = os.environ.get("PLANC_SAME_EXAMPLES") == "1"
 settings.load_profile("same" if SAME else "planc")
+if SAME:
+    # Hypothesis also draws the constants of our loaded modules, which depend on the earlier tests.
+    providers._get_local_constants = Constants
 FEWER = 4
 """Divisor for the number of fixed examples, which find nothing new when they are repeated."""
 

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from planc_vocabulary.simulator_versions import CURRENT
 from support import launch
 
 from .projects import recorded_runs, verdicts
@@ -51,7 +52,8 @@ def project(tmp_path):
 )
 @pytest.mark.sampled(2)
 def test_plans_give_the_same_verdicts(project, suite):
-    done = launch.pytest("-q", f"plans/{suite}", cwd=project)
+    # A seed of an earlier simulator would give each scenario twenty runs.
+    done = launch.pytest("-q", f"--planc-simulator={CURRENT}", f"plans/{suite}", cwd=project)
     wanted = {
         (plan, test): CORRECTED.get((plan, test), verdict)
         for plan, tests in VERDICTS.items()

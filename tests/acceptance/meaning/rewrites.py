@@ -44,7 +44,8 @@ def name_value(plan: str) -> Iterator[str]:
             if isinstance(value, n.Name | n.Number):
                 continue
             edited, start = _replaced(plan, [value], name), statement.span.start
-            yield f"{edited[:start]}let {name} = {_text(plan, [value])}\n{edited[start:]}"
+            definition = f"let {name} = {_text(plan, [value])}{_line_break(plan, statement)}"
+            yield edited[:start] + definition + edited[start:]
 
 
 def rename_variable(plan: str) -> Iterator[str]:
@@ -77,7 +78,7 @@ def unroll_loop(plan: str) -> Iterator[str]:
             for name in _defined(loop):
                 body = re.sub(rf"\b{name}\b", f"{name}_{turn}", body)
             lines.append(body)
-        yield _replaced(plan, [loop], "\n".join(lines))
+        yield _replaced(plan, [loop], _line_break(plan, loop).join(lines))
 
 
 def reverse_expectations(plan: str) -> str:
@@ -125,6 +126,12 @@ def _evaluated_once(statement: n.Node) -> tuple[n.Node, ...]:
         case n.For(values=value) | n.Assign(value=value) | n.Wait(duration=value):
             return (value,)
     return ()
+
+
+def _line_break(plan: str, statement: n.Node) -> str:
+    """Keep the indentation, because a line that is indented further can continue the one above."""
+    start = statement.span.start
+    return "\n" + " " * (start - plan.rfind("\n", 0, start) - 1)
 
 
 def _text(plan: str, nodes) -> str:

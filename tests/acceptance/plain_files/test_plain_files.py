@@ -219,11 +219,13 @@ def test_frequent_signals_fail_no_rename():
     signal.set_wakeup_fd(-1)
     signal.signal(signal.SIGALRM, lambda *_: None)
     signal.setitimer(signal.ITIMER_REAL, 0.0005, 0.0005)
-    (data / "0").touch()
     try:
+        (data / "0").touch()
         for number in range(3000):
             os.rename(data / str(number), data / str(number + 1))
     finally:
+        # planc learns of a dropped call from the next one that reaches it.
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGALRM])
         signal.setitimer(signal.ITIMER_REAL, 0)
     return True
 """

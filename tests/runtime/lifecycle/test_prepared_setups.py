@@ -221,11 +221,12 @@ INTERRUPTED = """import os, signal
 open("out", "a").write("begun\\n")
 signal.signal(signal.SIGALRM, lambda *_: None)
 signal.setitimer(signal.ITIMER_REAL, 5e-5, 5e-5)
-for _ in range(5000):
-    if not os.path.exists("/etc"):
-        open("out", "a").write("missed\\n")
-        break
+has_found = all(os.path.exists("/etc") for _ in range(5000))
+# Any other call could be interrupted too, and then the command would fail.
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGALRM])
 signal.setitimer(signal.ITIMER_REAL, 0)
+if not has_found:
+    open("out", "a").write("missed\\n")
 """
 
 
