@@ -116,6 +116,9 @@ def _evaluated_once(statement: n.Node) -> tuple[n.Node, ...]:
     match statement:
         case n.Expect(expectation=n.ExpectCondition(condition=n.CallOutcome())):
             return ()
+        case n.Assign(value=n.ClientCall()):
+            # This is a step that stores a response, and another name would pass on only its value.
+            return ()
         case n.Expect(expectation=n.ExpectCondition(condition=value)) | n.When(condition=value):
             is_comparison = isinstance(value, n.Binary) and value.op not in ("and", "or")
             return (value, value.left, value.right) if is_comparison else (value,)
