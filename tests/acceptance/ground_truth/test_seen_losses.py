@@ -82,7 +82,7 @@ CASES = {
         MANY_KEYS,
     ),
     "a window that opens after the load": (
-        "forgets_one_key", f"{RUN}{RESTART}{LINEARIZABLE} outside faults"
+        "forgets_one_key", f"{RUN}{RESTART}wait 2s\n{LINEARIZABLE} outside faults"
     ),
     "a restart after the load": ("forgets_one_key", RUN + RESTART + LINEARIZABLE),
     "another fault after the load": ("forgets_in_a_stall", f"{RUN}pause n1 for 1s\n{LINEARIZABLE}"),

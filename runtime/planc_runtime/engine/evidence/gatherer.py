@@ -3,7 +3,6 @@
 It sends requests and appends what came of them. It never learns a verdict.
 """
 
-import asyncio
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
@@ -85,8 +84,6 @@ class Gatherer:
         return None
 
     async def _read_survivors(self, need: needs.Survivors) -> None:
-        if (wait := need.not_before - self.phases.now()) > 0:
-            await asyncio.sleep(wait)
         await self.final_reads.read_survivors(
             need.unread, _SURVIVOR_TIMEOUT, spans_restart=need.spans_restart
         )

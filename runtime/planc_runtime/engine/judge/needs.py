@@ -66,8 +66,6 @@ class Survivors(Need[None]):
     spans_restart: bool = False
     """True if any data from before some restart is needed, because none was seen after it."""
     with_queues: bool = False
-    not_before: float = 0.0
-    """The time at which the window of the claim opens again."""
 
 
 @dataclass(frozen=True)

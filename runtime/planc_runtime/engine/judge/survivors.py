@@ -6,6 +6,7 @@ window that has time on both sides of a fault, such as `outside faults`.
 
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, replace
+from itertools import takewhile
 from math import inf
 
 from planc_runtime.checkers.durability_coverage_check import Fault
@@ -16,11 +17,9 @@ from planc_runtime.engine.judge.needs import Survivors
 from planc_runtime.engine.record.claims import Property
 from planc_runtime.history import History, Outcome
 from planc_runtime.history.normalize import normalize_history
+from planc_runtime.history.operation_kinds import is_probe
 from planc_runtime.history.windows import Timeline, Window
 from planc_vocabulary.final_read_properties import OF_REAL_TIME
-
-_PAST_THE_EDGE = 0.001
-"""A request at the very instant at which a window opens still overlaps the time before it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,30 +28,29 @@ class Coverage:
 
     history: History
     faults: Sequence[Fault]
-    reads_from: float | None
-    """The time from which it covers new requests, or None if it will not do so soon."""
+    is_open: bool
+    """Whether it covers the requests that planc would send now."""
 
     @classmethod
     def of(
         cls, window: Window | None, history: History, faults: Sequence[Fault], run: Timeline
     ) -> Coverage:
         if window is None:
-            return cls(history, faults, 0.0)
+            return cls(history, faults, is_open=True)
         try:
             spans = replace(run, end=inf).intervals(window).spans
         except KeyError:
             spans = ()  # The check itself reports a mark that was never set.
         if not spans:
-            return cls(History(), (), None)
+            return cls(History(), (), is_open=False)
         (first, _), (last_opened, last) = spans[0], spans[-1]
         between = [e for e in faults if first < e.start and e.end is not None and e.end < last]
-        is_open = last > run.end and last_opened <= run.end + run.settle
-        reads_from = last_opened + _PAST_THE_EDGE if is_open else None
-        return cls(run.select(history, window), between, reads_from)
+        is_open = last > run.end and last_opened < _start_of_checks(history, run.end)
+        return cls(run.select(history, window), between, is_open)
 
     def survivors(self, claim: Property, *, has_deleted: bool) -> Survivors | None:
         """Return the reads that a claim lacks. `has_deleted` says that reserved keys may return."""
-        if self.reads_from is None or not self.faults:
+        if not self.is_open or not self.faults:
             return None
         is_linearizable = claim.prop == "linearizable"
         if claim.has_own_model:
@@ -65,7 +63,7 @@ class Coverage:
         if not (spans_restart or unread):
             return None
         with_queues = spans_restart and is_linearizable
-        return Survivors(claim.number, unread, spans_restart, with_queues, self.reads_from)
+        return Survivors(claim.number, unread, spans_restart, with_queues)
 
     def _unread_keys(self) -> set[Hashable]:
         """Return the keys with data that no client has read or replaced since the last fault."""
@@ -80,3 +78,9 @@ class Coverage:
             ):
                 unread.add(name)
         return unread
+
+
+def _start_of_checks(history: History, now: float) -> float:
+    """A window must not open by the reads of an adjacent check, or their order would matter."""
+    added = takewhile(lambda o: o.f == "final_read" or is_probe(o), reversed(history.operations))
+    return min((each.invoked for each in added), default=now)
