@@ -1,0 +1,80 @@
+"""One small pair for each kind of violation that planc still has. Delete a pair with its cause."""
+
+from dataclasses import replace
+
+from . import systems
+from .case import Case, Defect
+from .law import Pair
+from .variations import LAWS
+
+_CRASH_N1, _CRASH_N3 = ("at 2s crash n1 for 500ms",), ("at 2s crash n3 for 500ms",)
+_ERRORS = Case(defect=Defect("500", since=1, until=3))
+_TWO_LOADS = replace(_ERRORS, after=("run traffic for 2s", "expect error rate < 1%"))
+_ALL_OK = 'expect all(r.outcome == "ok" for r in traffic.requests{})'
+_FOLLOWER = Case(gateways=3, defect=Defect("500", "write", nodes=("n3",), since="restart"))
+_MISSING_KEY = Case(defect=Defect("ignores", "read", key=0, since=2, until=17))
+_ONE_KEY = Defect("500", "read", key=0, since="restart")
+_QUEUE = Case(systems.QUEUE, defect=Defect("500", "enqueue", since="restart"), faults=_CRASH_N1)
+
+
+def _pair(law: str, kind: str, first: Case, **changes: object) -> Pair:
+    return Pair(LAWS[law], f"{law}/{kind}", first, replace(first, **changes))
+
+
+KNOWN = (
+    _pair(
+        "further-check",
+        "a-measure-hides-the-load-before-it",
+        _TWO_LOADS,
+        after=("expect p50 latency < 1h", *_TWO_LOADS.after),
+    ),
+    _pair(
+        "worse-system",
+        "all-keys-are-missing",
+        _MISSING_KEY.checking(f"expect {systems.NOT_LOST}"),
+        defect=replace(_MISSING_KEY.defect, key=None),
+    ),
+    _pair(
+        "worse-system",
+        "a-node-is-broken-from-the-start",
+        replace(_FOLLOWER, faults=_CRASH_N3),
+        defect=replace(_FOLLOWER.defect, since=0),
+    ),
+    _pair(
+        "moved-defect",
+        "the-default-client-asks-one-node",
+        replace(_FOLLOWER, clients=None, faults=_CRASH_N1).with_defect(nodes=()),
+        faults=_CRASH_N3,
+    ),
+    _pair(
+        "moved-defect",
+        "one-key-fails-at-one-of-three-nodes",
+        Case(systems.SET, gateways=1, defect=_ONE_KEY, faults=_CRASH_N1),
+        gateways=3,
+    ),
+    _pair(
+        "moved-defect",
+        "dequeue-never-works-again",
+        _QUEUE,
+        defect=replace(_QUEUE.defect, operation="dequeue"),
+    ),
+    _pair(
+        "moved-defect",
+        "stuck-flows-share-a-key",
+        Case(systems.JOBS, defect=Defect("202", "job", since=1, until=2.5)),
+        keys=1,
+    ),
+    _pair(
+        "blind-check",
+        "a-crash-before-any-data",
+        Case(behaviour="loses_data", faults=_CRASH_N1, after=("expect history is linearizable",)),
+        faults=(),
+        before=("crash n1 for 500ms",),
+    ),
+    _pair(
+        "blind-check",
+        "a-filter-names-no-node",
+        _ERRORS.checking(_ALL_OK.format("")),
+        after=(_ALL_OK.format(' if r.node == "n9"'),),
+    ),
+)
