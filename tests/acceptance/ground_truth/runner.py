@@ -10,6 +10,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from tests.acceptance.auditor import require_no_contradiction
+from tests.support.rechecks import require_same_on_recheck
+from tests.support.unforked import run_scenario
 
 from planc.cli.main import main
 from planc_runtime.engine.options import Options, Test
@@ -17,8 +19,6 @@ from planc_runtime.engine.strategy import Strategy
 from planc_runtime.mutate.wiring import control_strategy
 from planc_runtime.plan.sourcemap import module_map
 from planc_runtime.results.summary import ScenarioSummary
-from support.rechecks import require_same_on_recheck
-from support.unforked import run_scenario
 
 from .services.reference import EXPOSED
 
