@@ -130,8 +130,8 @@ THROTTLED = Exemption(
 )
 DEPENDS_ON_STATE = Exemption(
     "depends on state",
-    "An operation that may block, such as `acquire`, or a change that often failed before the "
-    "faults too, such as `cas`, is refused or blocks while another operation works.",
+    "An operation such as `cas` or `dequeue` is refused or blocks while another operation works. "
+    "If it mostly succeeded before the faults, it must be served again.",
     "it may block or be refused in a healthy service",
     Scope.OPERATION,
     _LOADS,

@@ -417,6 +417,28 @@ def test_refusals_that_would_not_last_without_the_fault_excuse_nothing(project, 
     check(project, "ruined", Case(f"breaks=write error=429 {traits}"))
 
 
+# --- law 8: an operation that may block must work again too ---
+
+CONSUMED = Case(
+    client='enqueue(v) POST "/enqueue/q" json { value: v }\n  dequeue() POST "/dequeue/q"',
+    mix="enqueue 50%, dequeue 50%",
+)
+AFTER_THE_LOAD = replace(CONSUMED, timeline="", after="restart store.n1")
+DEQUEUES = {
+    "server errors": ("ruined", CONSUMED.plus(traits="breaks=dequeue")),
+    "refusals": ("ruined", CONSUMED.plus(traits="breaks=dequeue error=403")),
+    "silence": ("ruined", CONSUMED.plus(traits="breaks=dequeue error=hang")),
+    "errors after the load": ("ruined", AFTER_THE_LOAD.plus(traits="breaks=dequeue")),
+    "errors for a while": ("slow", CONSUMED.plus(traits="breaks=dequeue until=20")),
+    "an empty queue blocks": ("prompt", AFTER_THE_LOAD.plus(traits="breaks=dequeue error=hang")),
+}
+
+
+@pytest.mark.parametrize(("system", "case"), DEQUEUES.values(), ids=DEQUEUES)
+def test_a_dequeue_after_a_restart(project, system, case):
+    check(project, system, case)
+
+
 # --- draws that have broken a law, which a sample may leave out ---
 
 COUNTEREXAMPLES = {

@@ -14,7 +14,6 @@ _ALL_OK = 'expect all(r.outcome == "ok" for r in traffic.requests{})'
 _FOLLOWER = Case(gateways=3, defect=Defect("500", "write", nodes=("n3",), since="restart"))
 _MISSING_KEY = Case(defect=Defect("ignores", "read", key=0, since=2, until=17))
 _ONE_KEY = Defect("500", "read", key=0, since="restart")
-_QUEUE = Case(systems.QUEUE, defect=Defect("500", "enqueue", since="restart"), faults=_CRASH_N1)
 
 
 def _pair(law: str, kind: str, first: Case, **changes: object) -> Pair:
@@ -51,12 +50,6 @@ KNOWN = (
         "one-key-fails-at-one-of-three-nodes",
         Case(systems.SET, gateways=1, defect=_ONE_KEY, faults=_CRASH_N1),
         gateways=3,
-    ),
-    _pair(
-        "moved-defect",
-        "dequeue-never-works-again",
-        _QUEUE,
-        defect=replace(_QUEUE.defect, operation="dequeue"),
     ),
     _pair(
         "moved-defect",

@@ -59,8 +59,9 @@ class SuspectOperation:
     is_read_only: bool
     depends_on_state: bool
     may_block: bool
+    """True if its last requests may only have waited, as for a message or a lock."""
     had_errors: bool
-    """True if it has had errors before the faults, and has not mostly succeeded then."""
+    """True if errors like its last ones were usual before the faults."""
 
 
 @dataclass(frozen=True, slots=True)

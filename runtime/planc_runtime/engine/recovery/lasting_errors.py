@@ -237,13 +237,19 @@ class LastingErrors:
     ) -> Iterator[Suspect]:
         """Yield what has worked before the faults, and was not seen to work after them."""
         for whole in proven:
-            if may_block(whole.workload.client, whole.operation):
+            client, name = whole.workload.client, whole.operation
+            blocks = may_block(client, name)
+            # A probe that is likely to wait for its timeout shows nothing.
+            may_return = others_work and ending.has_mostly_worked(whole)
+            if blocks and (is_read_only(client, name) or not may_return):
                 continue
             for each in (replace(whole, nodes=ending.nodes), *ending.by_faulted_node(whole)):
                 is_suspect = not each.is_of_node and (each.ends_badly or each.ends_declined)
                 if is_suspect or not self._is_unseen(each, ending):
                     continue
-                if not each.tolerance.errors:
+                if blocks:
+                    each.tolerance = ONE_SUCCESS
+                elif not each.tolerance.errors:
                     each.tolerance = Tolerance(FEWEST)
                 if not self._is_excused(each, ending, others_work=others_work):
                     yield each
@@ -295,9 +301,16 @@ class LastingErrors:
         if exemption(seen):
             self.leave_out_operation(suspect, seen)
             return True
-        is_refusable = seen.depends_on_state and not ending.has_mostly_worked(suspect)
-        if others_work and is_refusable and not seen.is_read_only:
-            suspect.may_be_refused = not self.circumstances.extends_loads
+        if not seen.depends_on_state or seen.is_read_only:
+            return False
+        if not may_block(suspect.workload.client, suspect.operation):
+            is_refusable = others_work and not ending.has_mostly_worked(suspect)
+            suspect.may_be_refused = is_refusable and not self.circumstances.extends_loads
+        elif ending.has_stopped(suspect):
+            # The probes themselves may empty the queue, or take the lock.
+            suspect.tolerance, suspect.must_answer = ONE_SUCCESS, True
+        else:
+            suspect.may_be_refused = others_work
         return False
 
     def _situation_of(
@@ -312,8 +325,8 @@ class LastingErrors:
             others_work=others_work,
             is_read_only=is_read_only(client, name),
             depends_on_state=depends_on_state(client, name),
-            may_block=may_block(client, name),
-            had_errors=bool(suspect.tolerance.errors) and not ending.has_mostly_worked(suspect),
+            may_block=ending.may_be_waiting(suspect),
+            had_errors=ending.had_errors(suspect),
         )
 
     def _deposed(self, ending: LoadEnding) -> str:

@@ -192,7 +192,8 @@ class Probes:
             if suspect.needs_success and is_declined(workload.client, name, reply.reply_class):
                 answer = Answer.ERROR
             suspect.needs_success &= not reply.succeeded
-            is_waiting = reply.is_turned_away and may_block(workload.client, name)
+            may_wait = may_block(workload.client, name) and not suspect.must_answer
+            is_waiting = reply.is_turned_away and may_wait
             refers = suspect.is_of_node and reply.fields.get("status") in MISDIRECTED
             if answer is Answer.SERVED or refers or (answer is Answer.SILENCE and is_waiting):
                 series.served += 1

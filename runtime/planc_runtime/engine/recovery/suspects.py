@@ -66,6 +66,8 @@ class Suspect:
     """True until a probe succeeds, if its requests were rarely declined before the faults."""
     may_be_refused: bool = False
     """True if the state of a healthy service can explain all but a server error."""
+    must_answer: bool = False
+    """True if its operation may block, but a healthy service has no reason to let it wait."""
     peers: Sequence[ClusterNode] = ()
     """If it is of one node: all that have shown that such a node serves the operation."""
     answers: list[Answer] = field(init=False)
@@ -203,6 +205,34 @@ class LoadEnding:
     def has_mostly_worked(self, suspect: Suspect) -> bool:
         """Return whether most of a suspect's last requests before the faults have succeeded."""
         return _mostly_succeed(self._before(suspect.requests))
+
+    def has_stopped(self, suspect: Suspect) -> bool:
+        """Return whether an operation that may block has got no service since the heal.
+
+        That counts only if it mostly worked before, and other changes have given it work since.
+        """
+        client, healed = self.workload.client, self.healing.healed_at
+        since = [each for each in suspect.requests if each.invoked >= healed]
+        if len(since) < MOST or Answer.SERVED in answers_to(self.workload, since):
+            return False
+        others = (n for n in self.by_operation if not may_block(client, n))
+        changes = (o for n in others if not is_read_only(client, n) for o in self.by_operation[n])
+        has_work = sum(o.succeeded and o.invoked >= healed for o in changes) >= FEWEST
+        return has_work and self.has_mostly_worked(suspect)
+
+    def had_errors(self, suspect: Suspect) -> bool:
+        """Return whether errors were usual before the faults, as some services' way to refuse."""
+        if may_block(self.workload.client, suspect.operation):
+            # Its timeouts are no errors, and an empty queue need not have been usual.
+            is_known = Answer.ERROR in self._answers_before(suspect.requests)
+            return is_known and not self.has_stopped(suspect)
+        return bool(suspect.tolerance.errors) and not self.has_mostly_worked(suspect)
+
+    def may_be_waiting(self, suspect: Suspect) -> bool:
+        """Return whether an empty queue or a held lock explains how a suspect's requests end."""
+        if not may_block(self.workload.client, suspect.operation) or self.has_stopped(suspect):
+            return False
+        return suspect.ends_badly and Answer.ERROR not in suspect.answers
 
     def by_node(self, whole: Suspect) -> Iterator[Suspect]:
         """Yield the requests to each node that must serve an operation, and has got it lately."""

@@ -198,6 +198,9 @@ class Recovering(Service):
     async def on_enqueue(self, _, value):
         return None
 
+    async def on_dequeue(self, _):
+        return None
+
     async def on_page(self, _):
         return "text"
 
