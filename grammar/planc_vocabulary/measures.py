@@ -72,6 +72,8 @@ class MeasureDefinition:
     """Whether typical limits are in milliseconds."""
     of_outages: bool = False
     """Whether it measures outages, which may last from the end of the load until the heal."""
+    counts_served: bool = False
+    """Whether it counts served requests. If it times them instead, planc's retry ends a wait."""
     of_data: bool = False
     """Whether it measures the age of data, so that no upper bound means data that stayed old."""
     needs_shared_history: bool = False
@@ -172,6 +174,7 @@ MEASURES: dict[str, MeasureDefinition] = {
             "operations served per second, including those that were refused",
             controls=_SUCCESS_CONTROLS, examples=("throughput >= 90/s",),
             better="higher", function="throughput",
+            counts_served=True,
         ),
         MeasureDefinition(
             "throughput in bytes", "throughput in bytes", "bandwidth",
@@ -179,23 +182,27 @@ MEASURES: dict[str, MeasureDefinition] = {
             controls=MeasureControls((), ("error-responses",), ("brownout",)),
             examples=("throughput in bytes of read >= 10MB/s",),
             better="higher", function="throughput_in_bytes",
+            counts_served=True,
         ),
         MeasureDefinition(
             "goodput", "goodput", "rate", "successful operations per second",
             controls=_SUCCESS_CONTROLS, examples=("goodput within 5% of 100/s",),
             snippet="goodput >= {90/s}",
             better="higher", variant_of="throughput", at_most="throughput", function="goodput",
+            counts_served=True,
         ),
         MeasureDefinition(
             "error rate", "error rate", "percent", "the share of operations not served",
             controls=_FAILURE_CONTROLS, examples=("error rate during faults < 10%",),
             snippet="error rate < {1%}", better="lower", function="error_rate",
+            counts_served=True,
         ),
         MeasureDefinition(
             "availability", "availability", "percent", "the share of operations served",
             controls=_SUCCESS_CONTROLS, examples=("availability >= 95%",),
             snippet="availability >= {95%}",
             better="higher", function="availability",
+            counts_served=True,
         ),
         MeasureDefinition(
             "availability over time", "availability over time", "percent",

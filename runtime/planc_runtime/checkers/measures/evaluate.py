@@ -30,8 +30,7 @@ MEASURES = tuple(label for label in MEASURES_BY_LABEL if label != METRIC)
 """The names that `measure` accepts. Metrics have their own entry point, `of_metric`."""
 _NAMES_BY_FORM = {row.form: label for label, row in MEASURES_BY_LABEL.items()}
 _PER_NODE_MEASURE = "share of requests"
-_COUNTS = ("availability", "error rate", "throughput", "goodput", "throughput in bytes")
-"""The measures that count requests. The others time them, and a retry does end a wait."""
+_COUNTS = frozenset(label for label, row in MEASURES_BY_LABEL.items() if row.counts_served)
 
 
 def measure(
