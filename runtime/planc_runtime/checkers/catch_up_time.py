@@ -13,6 +13,7 @@ from math import inf
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.history.operation import READS
+from planc_runtime.history.operation_kinds import PROBE_KEY, is_probe
 from planc_runtime.history.windows import CONVERGENCE, SINGLE_NODE, Intervals
 
 OVERDUE = "overdue"
@@ -23,10 +24,18 @@ def seconds_to_catch_up(nodes: int) -> float:
     return CONVERGENCE if nodes > 1 else SINGLE_NODE
 
 
-class CatchUpTime:
-    """The time to catch up in one normalized history."""
+def probe_times(history: History) -> list[float]:
+    """Return when the probes before the final reads began. A normalized history has none."""
+    return sorted(each.invoked for each in history if is_probe(each) and PROBE_KEY in each.args)
 
-    def __init__(self, seconds: float, history: History, faults: Sequence[Fault]) -> None:
+
+class CatchUpTime:
+    """The time to catch up in one normalized history. `probes` has its `probe_times`."""
+
+    def __init__(
+        self, seconds: float, history: History, faults: Sequence[Fault], probes: Sequence[float]
+    ) -> None:
+        self._probes = probes
         self._faults = [(each.start, inf if each.end is None else each.end) for each in faults]
         self.seconds = seconds + self._wait_before_final_reads(history)
         self._answers: dict[str | None, list[float]] = defaultdict(list)
@@ -58,12 +67,17 @@ class CatchUpTime:
         return Intervals.union((start, first_answer(end)) for start, end in spans)
 
     def _wait_before_final_reads(self, history: History) -> float:
-        """A plan for a slow store waits before its check, which gives all reads that much more."""
+        """A plan for a slow store waits before its check, which gives all reads that much more.
+
+        The wait ends with the first probe, or else a store could earn time by failing the probes.
+        """
         faults, longest, busy_until = Intervals.union(self._faults), 0.0, None
         for each in history:
             if each.f == "final_read":
                 if busy_until is not None:
-                    longest = max(longest, faults.outside(busy_until, each.invoked).duration)
+                    probe = next((at for at in self._probes if at > busy_until), inf)
+                    wait = faults.outside(busy_until, min(probe, each.invoked))
+                    longest = max(longest, wait.duration)
                 busy_until = None
             elif each.workload or (each.f not in READS and each.outcome is Outcome.OK):
                 busy_until = each.invoked

@@ -81,8 +81,8 @@ def no_acknowledged_write_lost(
     """Check that the final reads (`f` is "final_read") reflect every acknowledged write.
 
     The verdict is inconclusive if no write was acknowledged or a key could not be read. The engine
-    passes the run's `faults` and the seconds to `catch_up` as options. Without them, only the last
-    read of each key can show a loss.
+    passes the run's `faults`, the seconds to `catch_up` and the times of its `probes` as options.
+    Without them, only the last read of each key can show a loss.
     """
     keys = [key for key in key_histories(as_single_steps(history)).values() if key.acknowledged]
     if not any(operation.f == "final_read" for operation in history):
@@ -105,7 +105,7 @@ def no_acknowledged_write_lost(
     if certain := [miss for miss in missed if miss.is_certain]:
         return _lost([[_Loss([miss.write], miss.read) for miss in reversed(certain)]], acknowledged)
     if "catch_up" in options:
-        catch_up = CatchUpTime(options["catch_up"], history, faults)
+        catch_up = CatchUpTime(options["catch_up"], history, faults, options.get("probes", ()))
         if overdue := _overdue(keys, catch_up, acknowledged):
             return overdue
     if missed:

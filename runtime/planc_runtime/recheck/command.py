@@ -20,7 +20,7 @@ from planc_host.ci_commands import DisarmedOutput, disarm_json
 from planc_host.git_exclusion import exclude_bytecode
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
-from planc_runtime.checkers.catch_up_time import seconds_to_catch_up
+from planc_runtime.checkers.catch_up_time import probe_times, seconds_to_catch_up
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.probe_evidence import on_route, probe_histories, unless_keys_dropped
@@ -340,7 +340,8 @@ def _check(
     path = options.history
     path = path.parent / "scenarios" / Path(name).name / path.name if name else path
     if wanted == DURABILITY and (summary := _summary_beside(options.history)):
-        given = {**given, "catch_up": seconds_to_catch_up(len(summary.nodes))}
+        seconds = seconds_to_catch_up(len(summary.nodes))
+        given = {**given, "catch_up": seconds, "probes": probe_times(history)}
     if wanted in OF_SESSIONS:
         history = in_sessions(history, _links_beside(path))
     verdict = _verdict(wanted, history, given, budget)

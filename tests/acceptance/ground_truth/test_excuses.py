@@ -34,6 +34,11 @@ class Site(Service):
     async def on_read(self, key):
         if self.after_restart(*LOADING) and self.elapsed() < 0.55:
             return LOADING[self.behaviour]
+        if self.after_restart("loads_for_5s") and self.elapsed() < 5:
+            return None
+        loaded_at = 1 if "probe" in key else 2.7
+        if self.after_restart("loads_in_stages") and self.elapsed() < loaded_at:
+            return None
         return self.values.get(key, Status(410 if key == "gone" or self.has("says_410") else 404))
 
     async def on_write(self, key, value):
@@ -146,6 +151,13 @@ CASES = {
     ),
     "a probe that gets 404": (
         RUN + RESTART + NO_LOSS, KEYS, "loads_with_404", "passed", {"catch-up"}
+    ),
+    "a probe that waits too long": (RUN + RESTART + NO_LOSS, KEYS, "loads_for_5s", "failed", set()),
+    "a probe after a wait": (
+        RUN + RESTART + "wait 4s\n" + NO_LOSS, KEYS, "loads_for_5s", "passed", {"catch-up"}
+    ),
+    "final reads that wait after a probe": (
+        RUN + RESTART + NO_LOSS, KEYS, "loads_in_stages", "failed", set()
     ),
     "a probe that gets errors": (RUN + RESTART + NO_LOSS, KEYS, "loads_with_503", "passed", set()),
     "a probe whose value is converted": (

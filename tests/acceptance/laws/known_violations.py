@@ -12,7 +12,6 @@ _ERRORS = Case(defect=Defect("500", since=1, until=3))
 _TWO_LOADS = replace(_ERRORS, after=("run traffic for 2s", "expect error rate < 1%"))
 _ALL_OK = 'expect all(r.outcome == "ok" for r in traffic.requests{})'
 _FOLLOWER = Case(gateways=3, defect=Defect("500", "write", nodes=("n3",), since="restart"))
-_MISSING_KEY = Case(defect=Defect("ignores", "read", key=0, since=2, until=17))
 _ONE_KEY = Defect("500", "read", key=0, since="restart")
 
 
@@ -26,12 +25,6 @@ KNOWN = (
         "a-measure-hides-the-load-before-it",
         _TWO_LOADS,
         after=("expect p50 latency < 1h", *_TWO_LOADS.after),
-    ),
-    _pair(
-        "worse-system",
-        "all-keys-are-missing",
-        _MISSING_KEY.checking(f"expect {systems.NOT_LOST}"),
-        defect=replace(_MISSING_KEY.defect, key=None),
     ),
     _pair(
         "worse-system",

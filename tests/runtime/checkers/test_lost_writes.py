@@ -258,6 +258,15 @@ def test_a_read_of_the_load_gets_the_time_to_catch_up_of_the_final_reads(
     assert check(history(*changes, *reads), options=options, budget=Budget()).result is result
 
 
+@pytest.mark.parametrize(("probe", "result"), [(40.0, Result.FAILED), (59.0, Result.PASSED)])
+def test_the_time_of_the_probes_is_no_wait_of_the_plan(probe: float, result: Result) -> None:
+    load = (*WRITES, read(1, 20), read(2, 39))
+    options = {"catch_up": 10.0, "probes": [probe]}
+    check = HISTORY_CHECKS["no-acknowledged-write-lost"]
+    verdict = check(history(*load, final("x", 2, 60)), options=options, budget=Budget())
+    assert verdict.result is result
+
+
 def test_the_last_final_read_of_each_node_counts() -> None:
     behind, caught_up = replace(final("x", 1), node="n1"), final("x", 2, 102)
     assert run_check(*WRITES, behind, replace(caught_up, node="n1")).result is Result.PASSED

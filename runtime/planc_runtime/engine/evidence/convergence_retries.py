@@ -70,7 +70,7 @@ class Convergence:
     final_reads: FinalReads
     extender: WaitExtender
     _waits: list[float] = field(default_factory=list)
-    """The seconds that adjacent checks have waited. They share one time, whatever their order."""
+    """The seconds that adjacent checks have waited. They share one time with their probes."""
 
     def begin_afresh(self) -> None:
         """Give the next check the whole time, because the plan has changed the system."""
@@ -119,7 +119,7 @@ class Convergence:
         now, nodes = self.topology.world.now, len(self.topology.nodes())
         began, relapses, rounds = now(), 0, 0
         turns = max(_GOOD_READS, nodes)
-        waited = sum(self._waits)
+        waited = sum(self._waits) + sum(each.seconds for each in self.final_reads.probe_lags)
         seconds = max(0.0, seconds_to_catch_up(nodes) - waited)
         history = self.final_reads.oplog.history
         async for delay in retries(self.topology, self.extender, history, seconds):

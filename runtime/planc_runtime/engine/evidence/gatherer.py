@@ -54,7 +54,10 @@ class Gatherer:
     def _note_read_back(self) -> None:
         doubts, lags = self.final_reads.replica_doubts, self.final_reads.probe_lags
         rounds, seconds = sum(each.rounds for each in lags), sum(each.seconds for each in lags)
-        self.recorder.run_results.record.note(ReadBack(tuple(doubts), rounds, seconds))
+        absence = max((each.last_miss - each.first_miss for each in lags), default=0.0)
+        delay = self.convergence.extender.overload.explain_delay(lags[0].first_miss) if lags else ""
+        read_back = ReadBack(tuple(doubts), rounds, seconds, absence, delay)
+        self.recorder.run_results.record.note(read_back)
 
     async def _obtain(self, need: needs.Need[Any]) -> Obtained:
         reads = self.final_reads

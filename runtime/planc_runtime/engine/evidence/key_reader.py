@@ -67,6 +67,9 @@ class Lag(NamedTuple):
 
     rounds: int
     seconds: float
+    """Until the write appeared."""
+    first_miss: float
+    last_miss: float
 
 
 class _Miss(NamedTuple):
@@ -420,7 +423,7 @@ class _Probing:
 def _lag(misses: Sequence[_Miss], read_back: object, now: float) -> Lag | None:
     """Return the lag of a probe, unless the store may only have converted values of one type."""
     if any(each.found is None or type(each.written) is type(read_back) for each in misses):
-        return Lag(len(misses), now - misses[0].at)
+        return Lag(len(misses), now - misses[0].at, misses[0].at, misses[-1].at)
     return None
 
 

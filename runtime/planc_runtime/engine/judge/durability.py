@@ -18,7 +18,7 @@ from planc_runtime.engine.record.entries import CallsRead
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.verdict import Result, Verdict
-lazy from planc_runtime.checkers.catch_up_time import seconds_to_catch_up
+lazy from planc_runtime.checkers.catch_up_time import probe_times, seconds_to_catch_up
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,12 +31,13 @@ class DurabilityCheck:
         verdict = replace(self, checks=replace(checks, keeps_to_route=True))._on_route()
         verdict = checks.unless_replica_failed(verdict)
         verdict = unless_keys_dropped(checks.unless_refuted_by_probes(verdict), checks.history())
-        return with_probe_lag(verdict, checks.record.read_back)
+        return with_probe_lag(verdict, checks.record, checks.faults, is_about_loss=True)
 
     @property
     def _options(self) -> dict[str, Any]:
         seconds = seconds_to_catch_up(len(self.checks.record.nodes))
-        return {"faults": self.checks.faults, "catch_up": seconds}
+        probes = probe_times(self.checks.record.history)
+        return {"faults": self.checks.faults, "catch_up": seconds, "probes": probes}
 
     def _on_route(self) -> Verdict:
         checks, record = self.checks, self.checks.record

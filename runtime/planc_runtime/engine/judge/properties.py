@@ -81,7 +81,7 @@ class PropertyCheck:
         if claim.prop in OF_REAL_TIME:
             verdict = unless_keys_dropped(verdict, self.history())
         if claim.window is None and claim.prop in NEED_FINAL_READS | NEED_FINAL_READS_OF_EACH_NODE:
-            verdict = with_probe_lag(verdict, self.record.read_back)
+            verdict = with_probe_lag(verdict, self.record, self.faults, is_about_loss=False)
         return self._review_leases(verdict) if _may_be_leased(claim) else verdict
 
     def _has_reads_off_route(self) -> bool:

@@ -232,3 +232,7 @@ class ReadBack(Fact):
     probe_rounds: int = 0
     """How often a probe's write was missing since the plan last changed the system."""
     probe_seconds: float = 0.0
+    longest_absence: float = 0.0
+    """The most seconds between two reads of one probe that both lacked its write."""
+    host_delay: str = ""
+    """How busy the host was since the first such read."""

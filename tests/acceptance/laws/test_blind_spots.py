@@ -1,0 +1,37 @@
+"""Pairs whose second case once passed, because planc looked away from its defect."""
+
+import pytest
+
+from support import launch
+
+from . import systems
+from .case import Case, Defect
+from .law import Pair, Verdict
+from .runner import Runner
+from .variations import LAWS
+
+pytestmark = pytest.mark.process
+
+_MISSING_KEY = Case(
+    defect=Defect("ignores", "read", key=0, since=2, until=17),
+    after=(f"expect {systems.NOT_LOST}",),
+)
+
+SECOND_VERDICTS = {
+    "worse-system/all-keys-are-missing": (
+        _MISSING_KEY,
+        _MISSING_KEY.with_defect(key=None),
+        Verdict.FAILED,
+    ),
+}
+
+
+def test_the_first_case_fails_and_the_second_does_not_pass() -> None:
+    pairs = [
+        Pair(LAWS[name.partition("/")[0]], name, first, second)
+        for name, (first, second, _) in SECOND_VERDICTS.items()
+    ]
+
+    found = {e.pair.name: (e.first, e.second) for e in Runner(launch.module).outcomes(pairs)}
+
+    assert found == {name: (Verdict.FAILED, each[2]) for name, each in SECOND_VERDICTS.items()}
