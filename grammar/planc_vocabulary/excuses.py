@@ -93,9 +93,9 @@ ALLOWED_STOPS = ExcuseRule(
 )
 RIVAL_FLOW = ExcuseRule(
     "rival flow",
-    "A flow writes a key and waits to read its value back, but another operation overwrites that "
-    "key first. The flow may then miss its `within`. In the stress run, whose requests share keys "
-    "on purpose, its `expect` may be false too.",
+    "A flow that waits to read its own value back may miss its `within` if it reads that of an "
+    "overlapping write instead. The stress run shares keys on purpose, so it leaves every flow "
+    "with such an overlap to the declared run.",
     "`expect history is linearizable`",
     "flow",
     "{count} failed while another operation changed the same key",

@@ -36,6 +36,8 @@ class Site(Service):
             return LOADING[self.behaviour]
         if self.after_restart("loads_for_5s") and self.elapsed() < 5:
             return None
+        if self.has("stays_pending"):
+            return "pending"
         loaded_at = 1 if "probe" in key else 2.7
         if self.after_restart("loads_in_stages") and self.elapsed() < loaded_at:
             return None
@@ -106,6 +108,11 @@ CLIENT = """home() GET "/home"
       wait 100ms
     }
   }
+  store(k, v) flow {
+    call write(k, v)
+    wait 100ms
+    call read(k) until json.value == v within 300ms
+  }
   consume_next() flow { call dequeue() until json.value != none within 200ms }"""
 OTHERS = """client page over http on port http { get() GET "/home" }
 client cell over http on port http {
@@ -115,7 +122,12 @@ client cell over http on port http {
 client exports over http on port http { export() GET "/export" }
 workload register on store { client cell
   rate 20/s
-  mix read 90%, write 10% }"""
+  mix read 90%, write 10% }
+workload rivals on store { client api
+  clients 20
+  keys 1 uniform
+  rate 20/s
+  mix store 100% }"""
 RUN = "run traffic for 2s\n"
 CRASH = "run traffic for 5s { at 1s crash n1 for 300ms }\n"
 NO_ERRORS = "expect error rate == 0%"
@@ -196,6 +208,10 @@ CASES = {
     ),
     "misses that a limit counts": (
         RUN + "expect availability >= 50%", "job", "drops_jobs", "failed", set()
+    ),
+    "flows that read a rival's value": ("run rivals for 2s", "home", "", "passed", {"rival flow"}),
+    "stuck flows with one key": (
+        "run rivals for 2s", "home", "stays_pending", "inconclusive", set()
     ),
     "an empty queue": (RUN, "consume_next", "", "passed", {"nothing to take"}),
     "a part after a warm-up": (WARM_UP + EXPORTS, "home", "", "failed", set()),

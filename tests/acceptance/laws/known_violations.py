@@ -45,12 +45,6 @@ KNOWN = (
         gateways=3,
     ),
     _pair(
-        "moved-defect",
-        "stuck-flows-share-a-key",
-        Case(systems.JOBS, defect=Defect("202", "job", since=1, until=2.5)),
-        keys=1,
-    ),
-    _pair(
         "blind-check",
         "a-crash-before-any-data",
         Case(behaviour="loses_data", faults=_CRASH_N1, after=("expect history is linearizable",)),

@@ -1,5 +1,7 @@
 """Pairs whose second case once passed, because planc looked away from its defect."""
 
+from dataclasses import replace
+
 import pytest
 
 from support import launch
@@ -16,12 +18,18 @@ _MISSING_KEY = Case(
     defect=Defect("ignores", "read", key=0, since=2, until=17),
     after=(f"expect {systems.NOT_LOST}",),
 )
+_STUCK_JOBS = Case(systems.JOBS, defect=Defect("202", "job", since=1, until=2.5))
 
 SECOND_VERDICTS = {
     "worse-system/all-keys-are-missing": (
         _MISSING_KEY,
         _MISSING_KEY.with_defect(key=None),
         Verdict.FAILED,
+    ),
+    "moved-defect/stuck-flows-share-a-key": (
+        _STUCK_JOBS,
+        replace(_STUCK_JOBS, keys=1),
+        Verdict.INCONCLUSIVE,
     ),
 }
 

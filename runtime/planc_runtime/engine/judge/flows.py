@@ -57,7 +57,9 @@ def judge_flows(claim: OfFlows) -> Verdict:
 def unexplained_flows(claim: TimedFlows | CheckedFlows) -> list[StoppedFlow]:
     """Return the stopped flows that only `allow stopped-flows` can accept."""
     if isinstance(claim, TimedFlows):
-        return [each for each in claim.stopped if _excuse_of_miss(each, claim) is None]
+        late = (each for each in claim.stopped if _excuse_of_miss(each, claim) is None)
+        # The first one is the evidence, so it should leave no doubt.
+        return sorted(late, key=lambda each: each.shares_key)
     return [each for each in _lost(claim) if _excuse_of_stop(each, claim) is None]
 
 
@@ -80,11 +82,8 @@ def _of_deadline(claim: TimedFlows) -> Verdict:
         f"missed by {len(late):,} of {_total(claim)} although no fault was active; "
         f"the first ended with {claim.unexcused.first_error}"
     )
-    if any(fault.start <= late[0].invoked for fault in claim.faults):
-        advice = (
-            "a part of the system may still have been recovering: raise the `within`, or "
-            + _how_to_allow(claim)
-        )
+    if doubt := _doubt_about_miss(late[0], claim):
+        advice = f"{doubt}, or {_how_to_allow(claim)}"
         verdict = inconclusive(claim.wanted, measured)
         verdict = replace(verdict, evidence=[advice], kind=ResultKind.FLOWS_STOPPED)
     else:
@@ -93,6 +92,14 @@ def _of_deadline(claim: TimedFlows) -> Verdict:
         evidence = [*verdict.evidence, f"if some flows may miss it, {_how_to_allow(claim)}"]
         verdict = replace(verdict, evidence=evidence, kind=ResultKind.MISSED_DEADLINE)
     return _unless_busy(verdict, claim.unexcused)
+
+
+def _doubt_about_miss(flow: StoppedFlow, claim: TimedFlows) -> str:
+    if any(fault.start <= flow.invoked for fault in claim.faults):
+        return "a part of the system may still have been recovering: raise the `within`"
+    if flow.shares_key:
+        return "other operations changed the same keys meanwhile: give the workload more `keys`"
+    return ""
 
 
 def _how_to_allow(claim: Flows) -> str:

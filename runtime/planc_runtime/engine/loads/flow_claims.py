@@ -15,7 +15,7 @@ from planc_runtime.engine.loads.flow_expectations import (
     own_requests,
     with_same_flows,
 )
-from planc_runtime.engine.loads.rival_flows import disturbed_flows
+from planc_runtime.engine.loads.rival_flows import disturbed_flows, overwritten_flows
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.overload.prompt_errors import prompt_errors
 from planc_runtime.engine.record.claims import CheckedFlows, Strength, TimedFlows, Unexcused
@@ -60,15 +60,26 @@ class FlowClaims:
         """Return whether the deadline has passed its check."""
         flows = flows_of([workload], deadline.flow, self._operations)
         if any(map(deadline.is_missed_by, flows)):
-            rivalled = disturbed_flows(workload, deadline.flow, self.workloads, self._operations)
-            periods = fault_periods(self.faults)
-            claim = timed_flows(deadline, flows, periods, rivalled)
+            claim = self._with_rivals(workload, deadline, flows)
             detailed = self._with_details(workload, claim, flows, self._operations)
             finding = self.recorder.record_at_once(
                 deadline.step.location, claim.wanted, detailed, Concern.LIVENESS
             )
             return finding.result is Result.PASSED
         return True
+
+    def _with_rivals(
+        self, workload: Workload, deadline: Deadline, flows: Sequence[Operation]
+    ) -> TimedFlows:
+        sharing = disturbed_flows(workload, deadline.flow, self.workloads, self._operations)
+        overwritten = overwritten_flows(sharing, self.workloads, self._operations)
+        periods = fault_periods(self.faults)
+        claim = timed_flows(deadline, flows, periods, sharing, overwritten)
+        if self.config.run is Run.STRESS and any(e.shares_key for e in unexplained_flows(claim)):
+            # The declared run judges the deadline without the overlaps that planc has caused.
+            self.recorder.notes.is_partial = True
+            return timed_flows(deadline, flows, periods, sharing, rivalled=sharing)
+        return claim
 
     def _state_expect(self, workload: Workload, name: str, check: FlowExpect) -> None:
         rivalled = set[int]()

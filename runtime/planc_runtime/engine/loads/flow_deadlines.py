@@ -4,6 +4,7 @@ Such a step promises a deadline, as it does in a scenario. It has a result only 
 """
 
 from collections.abc import Container, Iterator, Sequence
+from dataclasses import replace
 from typing import Any, NamedTuple
 
 from planc_runtime.engine.loads.flow_expectations import faults_of_flows, sent_flows, stopped_flow
@@ -69,11 +70,13 @@ def timed_flows(
     deadline: Deadline,
     flows: Sequence[Operation],
     faults: Sequence[Period],
+    sharing: Container[int],
     rivalled: Container[int],
 ) -> TimedFlows:
     """Return the claim of a deadline that some flows have missed.
 
-    `rivalled` has the indices of the flows whose key another operation changed meanwhile.
+    `sharing` has the indices of the flows whose key another operation changed meanwhile, and
+    `rivalled` has those for which that explains the miss.
     """
     completed = [o for o in flows if o.succeeded]
     return TimedFlows(
@@ -82,7 +85,11 @@ def timed_flows(
         total=len(flows),
         completed=len(completed),
         stopped=tuple(
-            stopped_flow(o, may_lack_key=bool(o.args), has_rival=o.index in rivalled)
+            replace(
+                stopped_flow(o, may_lack_key=bool(o.args)),
+                shares_key=o.index in sharing,
+                has_rival=o.index in rivalled,
+            )
             for o in filter(deadline.is_missed_by, flows)
         ),
         faults=faults_of_flows(faults, completed),

@@ -100,9 +100,9 @@ def checked_flows(
     )
 
 
-def stopped_flow(flow: Operation, *, may_lack_key: bool, has_rival: bool = False) -> StoppedFlow:
+def stopped_flow(flow: Operation, *, may_lack_key: bool) -> StoppedFlow:
     ended = flow.completed or flow.invoked
-    return StoppedFlow(flow.index, flow.invoked, ended, flow.reply_class, may_lack_key, has_rival)
+    return StoppedFlow(flow.index, flow.invoked, ended, flow.reply_class, may_lack_key)
 
 
 def faults_of_flows(

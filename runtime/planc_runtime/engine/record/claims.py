@@ -171,8 +171,10 @@ class StoppedFlow:
     reply_class: ReplyClass | None
     may_lack_key: bool
     """Whether a "not found" can mean that its key is absent."""
-    has_rival: bool = False
+    shares_key: bool = False
     """True if another operation has changed its key meanwhile."""
+    has_rival: bool = False
+    """True if that explains the miss: it has read the other value, or planc chose the same key."""
 
 
 @dataclass(frozen=True, slots=True)
