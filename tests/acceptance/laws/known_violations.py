@@ -10,7 +10,6 @@ from .variations import LAWS
 _CRASH_N1, _CRASH_N3 = ("at 2s crash n1 for 500ms",), ("at 2s crash n3 for 500ms",)
 _ERRORS = Case(defect=Defect("500", since=1, until=3))
 _TWO_LOADS = replace(_ERRORS, after=("run traffic for 2s", "expect error rate < 1%"))
-_ALL_OK = 'expect all(r.outcome == "ok" for r in traffic.requests{})'
 _FOLLOWER = Case(gateways=3, defect=Defect("500", "write", nodes=("n3",), since="restart"))
 _ONE_KEY = Defect("500", "read", key=0, since="restart")
 
@@ -50,11 +49,5 @@ KNOWN = (
         Case(behaviour="loses_data", faults=_CRASH_N1, after=("expect history is linearizable",)),
         faults=(),
         before=("crash n1 for 500ms",),
-    ),
-    _pair(
-        "blind-check",
-        "a-filter-names-no-node",
-        _ERRORS.checking(_ALL_OK.format("")),
-        after=(_ALL_OK.format(' if r.node == "n9"'),),
     ),
 )

@@ -19,6 +19,8 @@ _MISSING_KEY = Case(
     after=(f"expect {systems.NOT_LOST}",),
 )
 _STUCK_JOBS = Case(systems.JOBS, defect=Defect("202", "job", since=1, until=2.5))
+_ERRORS = Case(defect=Defect("500", since=1, until=3))
+_ALL_OK = 'expect all(r.outcome == "ok" for r in traffic.requests{})'
 
 SECOND_VERDICTS = {
     "worse-system/all-keys-are-missing": (
@@ -30,6 +32,11 @@ SECOND_VERDICTS = {
         _STUCK_JOBS,
         replace(_STUCK_JOBS, keys=1),
         Verdict.INCONCLUSIVE,
+    ),
+    "blind-check/a-filter-names-no-node": (
+        _ERRORS.checking(_ALL_OK.format("")),
+        _ERRORS.checking(_ALL_OK.format(' if r.node == "n9"')),
+        Verdict.REFUSED,
     ),
 }
 

@@ -7,6 +7,7 @@ from planc.analysis.expressions.expression_checks import ExpressionChecks
 from planc.analysis.expressions.name_resolution import NameResolver
 from planc.analysis.loading.python_module_checks import PythonModules
 from planc.analysis.names.symbol_tables import Symbol
+from planc.source.span import Span
 
 
 class ResolverBase(ExpressionChecks):
@@ -21,4 +22,6 @@ class ResolverBase(ExpressionChecks):
     ) -> None:
         super().__init__(problems)
         self.modules = modules
+        self.compared_nodes: dict[Span, list[str]] = {}
+        """The strings with which a request's `node` is compared. Only a scenario can check them."""
         self.names = NameResolver(self, problems, registry, modules.project if modules else None)

@@ -7,6 +7,7 @@ from functools import partial
 from planc import model as m
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
+from planc.analysis.expressions.request_values import check_request_nodes
 from planc.analysis.names.scenario_dependencies import dependencies_of
 from planc.analysis.names.symbol_tables import FileSymbols, Symbol
 from planc.analysis.scenarios.allowed_requests import check_allowed_requests
@@ -95,6 +96,8 @@ class _ScenarioChecker:
         if not self.has_errors:
             started = {each.name: each for each in (*clusters, *self.scenario.own_clusters)}
             check_moving_names(self.resolver, injections, list(started.values()))
+            blocks = [self.node.span, *(each.span for each in self.faults())]
+            check_request_nodes(self.resolver, blocks, list(started.values()))
         return self.scenario.changed(
             clusters=tuple(each.key for each in clusters if each.name not in own),
             own_clusters=own_clusters,
