@@ -27,7 +27,7 @@ from planc.emit.python_tree import (
     strings,
 )
 from planc.emit.source_line_comments import SourceMarks
-from planc.model.blocks import definitions
+from planc.model.blocks import checks_filtered_items, definitions
 from planc.vocabulary import FAULTS
 lazy from planc.emit.cross_service_lowering import agrees, appears
 
@@ -177,7 +177,9 @@ class Actions:
         is_single = len(actions) == 1 and actions[0].comment is None
         body = actions[0].value if is_single else planc("sequence", *actions)
         values = self.exprs.lower(node.values)
-        return planc("for_each", Constant(node.name), values, Lambda(name, body), *_together(node))
+        options = _together(node)
+        options += [keyword("only_checks", Constant(True))] if checks_filtered_items(node) else []
+        return planc("for_each", Constant(node.name), values, Lambda(name, body), *options)
 
     def after_ready(self, node: m.AfterReady | None, cluster: str = "") -> list[Argument]:
         """Return the `after_ready` argument, which is a function of the first node.

@@ -25,7 +25,7 @@ from planc.emit.python_tree import (
 )
 from planc.emit.source_line_comments import SourceMarks
 from planc.emit.unit_literals import unit_of
-from planc.model.blocks import definitions, places_of
+from planc.model.blocks import checks_filtered_items, definitions, places_of
 from planc.model.changes import is_fetched, reads_system
 from planc.model.titled_parts import sections
 lazy from planc.emit.overlap_lowering import explore_together
@@ -316,7 +316,8 @@ class ScenarioBodyWriter:
             code = call("s.find_largest", Constant(node.name), values, *given)
             self.write(code, depth, node, before=f"async for {name} in ", after=":")
         else:
-            code = call("s.each", values)
+            given = [keyword("only_checks", Constant(True))] if checks_filtered_items(node) else []
+            code = call("s.each", values, *given)
             self.write(code, depth, node, before=f"for {name} in await ", after=":")
         self.enter(inner)
         self.block(node.body, depth + 1)

@@ -26,6 +26,21 @@ def outside_timelines(body: Iterable[m.Statement]) -> Iterator[m.Statement]:
                 yield from outside_timelines(statement.body)
 
 
+def checks_filtered_items(loop: m.For) -> bool:
+    """Return whether a loop is another spelling of `all`, over a list that a filter may empty."""
+    if isinstance(loop.values, m.ListOf | m.Interval | m.Apply) or loop.values.type == "cluster":
+        return False
+    steps = list(outside_timelines(loop.body))
+    return any(isinstance(each, m.Expect) for each in steps) and all(map(_only_checks, steps))
+
+
+def _only_checks(statement: m.Statement) -> bool:
+    match statement:
+        case m.Expect(expectation=m.ExpectCondition(), xfail="") | m.Bind(call=None) | m.When():
+            return True
+    return isinstance(statement, m.For) and not (statement.largest or statement.generated)
+
+
 def places_of(body: Iterable[m.Statement]) -> set[m.Place]:
     """Return the places that some statements require. It is empty if they can run anywhere."""
     return {place for each in outside_timelines(body) if (place := _place_of(each))}

@@ -233,6 +233,8 @@ class CheckStep:
     text: str
     violation: Callable[[Scope], str | None]
     """Returns the values that make the condition false, or None if it holds."""
+    vacuous_part: Callable[[Scope], str] | None = None
+    """Returns the `all` or `any` without items on which it rests. None if its flow has neither."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -241,6 +243,7 @@ class LetStep:
     name: str
     value: Callable[[Scope], Any]
     cell_texts: Callable[[Scope], Any]
+    vacuous_part: Callable[[Scope], str] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -257,6 +260,8 @@ class ForStep:
     values: Callable[[Scope], Sequence[Any]]
     exit: int
     cell_texts: Callable[[Scope], Any] = lambda names: None
+    checks: tuple[int, ...] = ()
+    """The positions of the `expect` steps that hold if a filter has left no value."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -62,7 +62,7 @@ lazy from planc_runtime.engine.monitor.condition_observation_coverage import (
 )
 lazy from planc_runtime.engine.monitor.role_readings import describe_roles
 lazy from planc_runtime.plan.expressions.call_results import per_node
-lazy from planc_runtime.plan.expressions.empty_lists import has_quantifier
+lazy from planc_runtime.plan.expressions.empty_lists import checked_nothing, has_quantifier
 lazy from planc_runtime.plan.statements.load_conditions import reads_only_requests
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
@@ -457,10 +457,7 @@ def _note_items(
     recorder: Recorder, location: SourceLocation | None, condition: Any, vacuous_part: str
 ) -> None:
     """Like the body of a loop, the condition in `all` must be evaluated in some execution."""
-    reason = vacuous_part and (
-        f"`{vacuous_part}` checked nothing, because its list was empty; make the scenario produce "
-        "the items, or begin the check with `count(LIST) == 0 or` if the list may be empty"
-    )
+    reason = vacuous_part and checked_nothing(vacuous_part)
     if has_quantifier(condition):
         # The text of the condition would not do, because it has the values of loop variables.
         recorder.pending.at_least_once(location, recorder.config.line(location).text, reason)

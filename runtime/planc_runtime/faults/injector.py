@@ -70,6 +70,7 @@ from planc_runtime.plan.statements.upgrades import Upgrade
 from planc_runtime.plan.statements.variables import Assignment, ScopedBlock
 from planc_runtime.plan.values.ambiguous_names import stable_text
 from planc_runtime.plan.values.evaluation_errors import Missing, NotNodes, WrongItems
+from planc_runtime.plan.values.nodeset import FilteredOut
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.faults import (
@@ -409,7 +410,10 @@ class FaultInjector:
 
         loop = self._loop_together if action.together else self._loop
         items = await self._statements.values.items(action.values, action.location)
-        await loop(entry, items, body)
+        if action.only_checks and isinstance(items, FilteredOut):
+            self._pending.complete(entry)
+        else:
+            await loop(entry, items, body)
 
     async def _heal(self, action: Heal) -> None:
         armed, nodes = self._faults.armed, None

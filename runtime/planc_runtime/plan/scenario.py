@@ -309,8 +309,11 @@ class Scenario(Protocol):
     async def fetch(self, name: str, value: Any) -> Expr:
         """Name a value for which the nodes must be asked, such as a metric."""
 
-    async def each(self, values: Any) -> Sequence[Expr]:
-        """Evaluate a list now and return its values."""
+    async def each(self, values: Any, *, only_checks: bool = False) -> Sequence[Expr]:
+        """Evaluate a list now and return its values.
+
+        A loop with `only_checks` passes if a filter has left no value, as `all` does.
+        """
 
     def find_largest(self, name: str, values: Any, unit: str = "") -> AsyncIterator[Expr]:
         """Search for the largest value for which the body's expectations hold."""

@@ -37,13 +37,15 @@ from planc_runtime.history.operation_kinds import (
     PASSED,
     RETRY_MARKS,
     STOPPED_AT,
+    VACUOUS,
     WITNESS,
 )
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass
 from planc_runtime.plan.values.cell_texts import CELL_TEXTS, named_arguments, texts_at
-from planc_runtime.plan.values.scope import response_name
+from planc_runtime.plan.values.nodeset import FilteredOut
+from planc_runtime.plan.values.scope import response_name, vacuous_name
 from planc_runtime.plan.values.value_range_checks import GrowthCheck
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.scenario_facts import VALUE_FIELD
@@ -96,10 +98,13 @@ class FlowRun:
     """The end and the seconds of each running loop that has a time."""
     _limits: tuple[_Limit, ...] = ()
     _growth: dict[str, GrowthCheck] = field(default_factory=dict)
+    _passed: set[int] = field(default_factory=set)
+    _vacuous: dict[int, str] = field(default_factory=dict)
+    """The `vacuous_part` of each `expect`, which stays empty once a round has had items."""
 
     def through(self, positions: Container[int]) -> Steps:
         """Run until the flow stops, or its next step is not at one of these positions."""
-        passed, saved, checkpoints = set(), {}, self.flow.checkpoints
+        passed, saved, checkpoints = self._passed, {}, self.flow.checkpoints
         previous = -1
         result: int | Reply
         while (position := self.position) in positions:
@@ -125,6 +130,8 @@ class FlowRun:
             reply = _completed(self.operation, self.names, self._node, self._unconfirmed)
         if self._retry_marks:
             reply = _with_extra(reply, self._retry_marks)
+        if vacuous := [[at, part] for at, part in self._vacuous.items() if part]:
+            reply = _with_extra(reply, {VACUOUS: vacuous})
         if checkpoints is None:
             return reply
         return _with_extra(reply, {PASSED: sorted(passed), CHECKPOINTS: list(saved.items())})
@@ -210,8 +217,11 @@ class FlowRun:
     def _compute(self, step: CheckStep | LetStep | HeadStep | EndStep) -> int | Reply:
         following = self.position + 1
         if isinstance(step, CheckStep):
-            values = step.violation(self.names)
-            return following if values is None else _violated(step, values, self._node)
+            if (values := step.violation(self.names)) is not None:
+                return _violated(step, values, self._node)
+            if step.vacuous_part and self._vacuous.get(self.position) != "":
+                self._vacuous[self.position] = step.vacuous_part(self.names)
+            return following
         if isinstance(step, EndStep):
             for name in step.names:
                 self.names.pop(name, None)
@@ -225,6 +235,8 @@ class FlowRun:
                         self._growth.setdefault(step.name, GrowthCheck()).check(value)
                     if CELL_TEXTS in self.names:
                         self._keep_texts(step.name, step.cell_texts(self.names))
+                    if step.vacuous_part and isinstance(value, bool):
+                        self.names[vacuous_name(step.name)] = step.vacuous_part(self.names)
                     self.names[step.name] = value
                     self.names.pop(response_name(step.name), None)
                     return following
@@ -248,6 +260,8 @@ class FlowRun:
         # The progress is kept under a name that no plan can write, so that a checkpoint has it.
         progress = f"loop {self.position}"
         values, index = self.names.pop(progress, None) or (step.values(self.names), 0)
+        if isinstance(values, FilteredOut):
+            self._passed.update(step.checks)
         if index == len(values):
             return step.exit
         self.names[progress] = values, index + 1

@@ -62,6 +62,7 @@ from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.protocols import get_protocol
 lazy from planc_runtime.engine.clients.needed_values import needed_as_text
+lazy from planc_runtime.plan.expressions.empty_lists import has_quantifier, vacuous_part
 lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 
 
@@ -73,9 +74,7 @@ def with_flows(
     for name, operation in client.operations.items():
         if not isinstance(operation.action, Flow):
             continue
-        steps = tuple(
-            _step(client, operation.action, e, scope, rng) for e in operation.action.steps
-        )
+        steps = _steps(client, operation.action, scope, rng)
         flow = FlowSpec(steps, "202" in client.ok_on, checkpoints_of(client, operation.action))
         bound[name] = replace(bound[name], flow=flow)
         for step in operation.action.steps:
@@ -92,6 +91,27 @@ def _response_fields(client: Client, step: FlowCall) -> frozenset[str]:
     of_until = (part.name for part in subexpressions(step.until) if isinstance(part, Var))
     names = frozenset((*of_until, *step.fields))
     return names.intersection(get_protocol(client.over, client.program).answer)
+
+
+def _steps(client: Client, flow: Flow, scope: Scope, rng: Random) -> tuple[BoundStep, ...]:
+    values = {
+        at: each.condition if isinstance(each, FlowExpect) else each.value
+        for at, each in enumerate(flow.steps)
+        if isinstance(each, FlowExpect | FlowLet)
+    }
+    steps = [_step(client, flow, each, scope, rng) for each in flow.steps]
+    for at in values if any(map(has_quantifier, values.values())) else ():
+        step = steps[at]
+        assert isinstance(step, CheckStep | LetStep)
+        steps[at] = replace(step, vacuous_part=partial(_vacuous_part, values[at], scope))
+    for at, step in enumerate(steps):
+        if isinstance(step, ForStep):
+            steps[at] = replace(step, checks=flow.checks_of_loop(at))
+    return tuple(steps)
+
+
+def _vacuous_part(value: Any, scope: Scope, names: clients.Scope) -> str:
+    return vacuous_part(value, _strict(names, scope))
 
 
 def _step(client: Client, flow: Flow, step: FlowStep, scope: Scope, rng: Random) -> BoundStep:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from math import inf
 
 from planc_runtime.checkers.operation_formatting import plural
-from planc_runtime.checkers.verdicts import inconclusive, passed, violated
+from planc_runtime.checkers.verdicts import inconclusive, passed, vacuous, violated
 from planc_runtime.engine.record.claims import (
     CheckedFlows,
     Flows,
@@ -32,6 +32,7 @@ from planc_vocabulary.excuses import (
     ExcuseRule,
 )
 from planc_vocabulary.result_kinds import LATE, LOST, ResultKind
+lazy from planc_runtime.plan.expressions.empty_lists import checked_nothing
 
 _DECLINED = DECLINED | {ReplyClass.NOT_FOUND, ReplyClass.ABORTED, ReplyClass.SHED}
 """The ends of a flow that a healthy service causes."""
@@ -146,6 +147,8 @@ def _of_expect(claim: CheckedFlows) -> Verdict:
         verdict = inconclusive(wanted, measured, **data)
         verdict = replace(verdict, evidence=[advice], kind=ResultKind.FLOWS_STOPPED)
         return _unless_busy(verdict, claim.unexcused)
+    if claim.vacuous_part:
+        return vacuous(wanted, checked_nothing(claim.vacuous_part), **data)
     if claim.evaluated is not None:
         measured = f"reached by {claim.evaluated:,} of {_total(claim)}"
         if claim.evaluated:

@@ -14,6 +14,7 @@ from planc_runtime.history.operation_kinds import (
     FLOW_PROCESS,
     PASSED,
     STOPPED_AT,
+    VACUOUS,
     WITNESS,
     kind_of,
 )
@@ -97,6 +98,7 @@ def checked_flows(
         evaluated=evaluated,
         has_checked_alternative=evaluated == 0 and _may_be_skipped(flow, position, flows),
         rivalled=rivalled,
+        vacuous_part=_vacuous_part(position, (o for o in flows if _has_passed(o, before))),
     )
 
 
@@ -114,6 +116,15 @@ def faults_of_flows(
         FaultOfFlows(fault.start, fault.end, starts[at] if at < len(starts) else None)
         for fault, at in zip(faults, following, strict=True)
     )
+
+
+def _vacuous_part(position: int, flows: Iterable[Operation]) -> str:
+    """Return the `all` or `any` of an `expect` if no flow has had an item for it."""
+    part = ""
+    for flow in (o for o in flows if position in o.extra.get(PASSED, (position,))):
+        if not (part := dict(flow.extra.get(VACUOUS, ())).get(position, "")):
+            break
+    return part
 
 
 def _may_be_skipped(flow: Flow, position: int, flows: Sequence[Operation]) -> bool:

@@ -235,6 +235,8 @@ class CheckedFlows(Flows):
     """True if a `when` guards it, and the flows have checked something else."""
     rivalled: int
     """The number of further flows, which planc's own overlaps have disturbed."""
+    vacuous_part: str = ""
+    """Its `all` or `any`, if it has held in every flow only because a list was empty."""
 
 
 @dataclass(frozen=True, slots=True)

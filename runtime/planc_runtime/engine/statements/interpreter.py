@@ -42,6 +42,7 @@ from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe, valu
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
 from planc_runtime.plan.statements.actions import Action, Pick, Step, Weighted
 from planc_runtime.plan.statements.variables import Variable
+from planc_runtime.plan.values.nodeset import FilteredOut
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary import limits
@@ -275,11 +276,16 @@ class Interpreter:
     def within(self, seconds: Any) -> AbstractAsyncContextManager[None]:
         return self._flow.within(seconds, caller_location())
 
-    async def each(self, values: Any) -> Sequence[Expr]:
+    async def each(self, values: Any, *, only_checks: bool = False) -> Sequence[Expr]:
         location = caller_location()
-        items = [NamedValue(each) for each in await self._flow.values.items(values, location)]
-        self._recorder.pending.loop(location, self._loop_text(location), len(items))
-        return items
+        items, text = await self._flow.values.items(values, location), self._loop_text(location)
+        if only_checks and isinstance(items, FilteredOut):
+            self._recorder.pending.at_least_once(location, text, reason="")
+            verdict = Verdict(Result.PASSED, "a filter has left no item to check", text)
+            self._recorder.record_expectation(location, text, verdict)
+        else:
+            self._recorder.pending.loop(location, text, len(items))
+        return [NamedValue(each) for each in items]
 
     def find_largest(self, name: str, values: Any, unit: str = "") -> AsyncIterator[Expr]:
         return self._searches.find_largest(caller_location(), name, values, unit)

@@ -139,6 +139,15 @@ class Flow:
         ends = (each for each in self.steps[position:] if isinstance(each, FlowEnd))
         return sorted({each.head for each in ends if each.head < position})
 
+    def checks_of_loop(self, position: int) -> tuple[int, ...]:
+        """Return the positions of the `expect` steps of a loop that does nothing but check."""
+        head = self.steps[position]
+        assert isinstance(head, FlowFor)
+        body = dict(enumerate(self.steps[position : head.exit], position))
+        if any(isinstance(each, FlowCall | FlowWait) for each in body.values()):
+            return ()
+        return tuple(at for at, each in body.items() if isinstance(each, FlowExpect))
+
     def reachable(
         self, start: int, through: Callable[[FlowStep], bool] = lambda _: True
     ) -> list[int]:

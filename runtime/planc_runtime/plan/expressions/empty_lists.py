@@ -10,11 +10,11 @@ from typing import Any
 
 from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.expressions.compound_expr import Both, Call, IfElse, Negate, OrElse
-from planc_runtime.plan.expressions.expr import Binary, NamedValue, subexpressions, value_of
+from planc_runtime.plan.expressions.expr import Binary, NamedValue, Var, subexpressions, value_of
 from planc_runtime.plan.expressions.truth import QUANTIFIERS, is_true
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.nodeset import FilteredOut
-from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.scope import Scope, vacuous_name
 lazy from planc_runtime.plan.expressions.call_results import OnEachNode
 lazy from planc_runtime.plan.expressions.comprehensions import ForEachItem
 
@@ -39,6 +39,14 @@ def vacuous_part(condition: Any, scope: Scope) -> str:
         return ""  # A part without a value has decided nothing.
 
 
+def checked_nothing(part: str) -> str:
+    """Return the reason why a check with this `vacuous_part` is inconclusive."""
+    return (
+        f"`{part}` checked nothing, because its list was empty; make the scenario produce "
+        "the items, or begin the check with `count(LIST) == 0 or` if the list may be empty"
+    )
+
+
 def sees_items(condition: Any, scope: Scope) -> bool:
     """Return whether some `all` or `any` of a condition has items, even if it decides nothing."""
     for part in filter(_is_quantifier, subexpressions(condition)):
@@ -55,6 +63,8 @@ def _vacuous_part(condition: Any, scope: Scope) -> str:
     match condition:
         case QuantifiedValue():
             return condition.vacuous_part
+        case Var(name=name):
+            return str(scope.names.get(vacuous_name(name), ""))
         case Negate(inner=inner) | NamedValue(known=inner):
             return vacuous_part(inner, scope)
         case Both():

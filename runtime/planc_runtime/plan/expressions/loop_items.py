@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from planc_runtime.plan.values.evaluation_errors import Missing
-from planc_runtime.plan.values.nodeset import NodeSet
+from planc_runtime.plan.values.nodeset import FilteredOut, NodeSet
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.value_formatting import show
 from planc_runtime.plan.values.value_range_checks import check_limit, is_lazy
@@ -18,6 +18,8 @@ def loop_items(values: Any) -> Sequence[Any]:
     if isinstance(values, Range) and (numbers := values.whole_numbers()) is not None:
         check_limit(limits.REPEATS, max(0, numbers.stop - numbers.start))
         return numbers
+    if isinstance(values, FilteredOut):
+        return values
     if isinstance(values, Iterable):
         return values if is_lazy(values) and isinstance(values, list) else list(values)
     raise Missing(f"`for` needs a list, nodes or a range of whole numbers, not {show(values)}")

@@ -211,6 +211,8 @@ class ForEach(Action):
     """Returns the action or actions for one value."""
     location: SourceLocation | None = None
     together: bool = False
+    only_checks: bool = False
+    """True if the loop passes when a filter has left no value, as `all` does."""
 
     def describe(self) -> str:
         pace = " together" if self.together else ""
@@ -299,10 +301,15 @@ def when(
 
 
 def for_each(
-    name: str, values: Any, body: Callable[[Any], Any], *, together: bool = False
+    name: str,
+    values: Any,
+    body: Callable[[Any], Any],
+    *,
+    together: bool = False,
+    only_checks: bool = False,
 ) -> Action:
     """Run the body for each value of a list: in order, or with `together` all at once."""
-    return ForEach(name, values, body, caller_location(), together)
+    return ForEach(name, values, body, caller_location(), together, only_checks)
 
 
 def heal(t: Expr | None = None) -> Action:
