@@ -1,6 +1,7 @@
 """The slow-disk and failing-fsync faults, which act on intercepted sync calls.
 
-Writes with O_SYNC or io_uring bypass them. If no sync is seen, the fault had no effect.
+Writes with O_SYNC bypass them, which `synced_writes` notices, and so does io_uring.
+If no sync is seen, the fault had no effect.
 """
 
 import contextlib

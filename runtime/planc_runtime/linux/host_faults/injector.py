@@ -31,6 +31,7 @@ from planc_runtime.linux.syscalls.container_paths import ContainerPaths
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 lazy from planc_runtime.linux.host_faults.io_steps.interceptor import StepInterceptor
 lazy from planc_runtime.linux.host_faults.io_steps.statement_interceptor import StatementInterceptor
+lazy from planc_runtime.linux.host_faults.synced_writes import SyncedWrites
 lazy from planc_runtime.linux.netns.loopback_binds import LoopbackBinds
 
 State = dict[str, Any]
@@ -46,6 +47,7 @@ class HostFaultInjector:
         self._broker: SyscallBroker | None = None
         self._errors = DiskErrors()
         self._syncs: SyncHandler | None = None
+        self._synced_writes: SyncedWrites | None = None
         self._writes: WriteInterceptor | None = None
         self._free_space: FreeSpaceHandler | None = None
         self._steps: StepInterceptor | None = None
@@ -73,6 +75,8 @@ class HostFaultInjector:
         self._broker = SyscallBroker(listener)
         self._syncs = SyncHandler(self._broker, self._errors)
         self._rlimit_hits = RlimitHitCounter(self._broker, files or {})
+        if files is not None and "syncs" in files:
+            self._synced_writes = SyncedWrites(self._broker, self._root)
         if files is not None and "data" in files:
             stores = {files["data"]: files["store"], **files.get("volumes", {})}
             disks = {
@@ -198,6 +202,8 @@ class HostFaultInjector:
             affected["asked"] = 0 if self._free_space is None else self._free_space.asked
         if self._writes is not None:
             affected.update(self._writes.bypassing.counts())
+        if self._synced_writes is not None:
+            affected.update(self._synced_writes.counts())
         if self._rlimit_hits is not None:
             affected.update(self._rlimit_hits.counts())
         return affected
@@ -206,6 +212,8 @@ class HostFaultInjector:
         """Finalize the counters and save the journal after the node has exited."""
         if self._syncs is not None:
             self._syncs.end()
+        if self._synced_writes is not None:
+            self._synced_writes.set(is_faulty=False)
         for gate in self._gates:
             # A node supervisor has closed its selector by now.
             with contextlib.suppress(KeyError):
@@ -230,6 +238,8 @@ class HostFaultInjector:
                 self._writes.bypassing.look_at_mappings()
             self._errors.set(state)
             self._syncs.set(state["delay"])
+            if self._synced_writes is not None:
+                self._synced_writes.set(is_faulty=state["fails"] or state["delay"] > 0)
         return {}
 
     def _apply_sync(self, state: State) -> State:

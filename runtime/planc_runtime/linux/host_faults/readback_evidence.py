@@ -19,6 +19,7 @@ from planc_runtime.interfaces.fault_evidence import (
 from planc_runtime.interfaces.fault_rules import DiskRule, ResourceRule
 from planc_runtime.linux.host_faults.bypassing_writes import WAYS
 from planc_runtime.linux.host_faults.fault_rule_merging import State
+lazy from planc_runtime.linux.host_faults.synced_writes import COUNTER
 
 _FULL = "refused with ENOSPC if they need space"
 _LATER = "is not running; the fault applies from the first instruction of its next process"
@@ -68,13 +69,25 @@ def disk_fault_healed(name: str, rule: DiskRule, counts: Counter[str]) -> Eviden
         )
     data = {what: counts[what] for what in ("seen", "delayed", "failed", "refused", "asked")}
     evidence = installed(text, **data)
-    if rule.full and (ways := [way for counter, way in WAYS.items() if counts[counter]]):
-        text += (
-            f"; but {name} took more space through {' and '.join(ways)}, which planc cannot "
-            "refuse; configure the service to use ordinary writes"
-        )
-        evidence = indeterminate(text, **data, **{BYPASSED: True})
+    if bypass := _bypass(rule, counts):
+        evidence = indeterminate(f"{text}; but {name} {bypass}", **data, **{BYPASSED: True})
     return replace(evidence, effect=fault_effect_reports.disk_effect(rule, name, counts))
+
+
+def _bypass(rule: DiskRule, counts: Counter[str]) -> str:
+    """Say how a node has written past a fault, if it has."""
+    if rule.full and (ways := [way for counter, way in WAYS.items() if counts[counter]]):
+        return (
+            f"took more space through {' and '.join(ways)}, which planc cannot refuse; "
+            "configure the service to use ordinary writes"
+        )
+    # A single error spares all other syncs anyway.
+    if not rule.full and rule.outcome is None and counts[COUNTER]:
+        return (
+            "wrote with O_SYNC or O_DSYNC, which planc can neither delay nor fail; "
+            "configure the service to call `fsync` or `fdatasync`"
+        )
+    return ""
 
 
 def power_cut(name: str, loss: Loss | None) -> Evidence:

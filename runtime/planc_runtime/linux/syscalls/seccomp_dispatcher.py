@@ -27,7 +27,7 @@ class SyscallBroker:
         self._poll = select.poll()
         self._poll.register(listener, select.POLLIN)
         self._handlers: dict[int, tuple[SyscallRule, Callable[[Call], object]]] = {}
-        self._listeners: dict[int, tuple[SyscallRule, Callable[[Call], object]]] = {}
+        self._listeners: dict[int, list[tuple[SyscallRule, Callable[[Call], object]]]] = {}
         self.gate: Callable[[Call], object] = self.dispatch
         """Receives every call first. A replacement responds to it, or passes it to `dispatch`."""
         self.substitute: Callable[[Call], int | None] | None = None
@@ -49,7 +49,8 @@ class SyscallBroker:
     def observe(self, watched: Iterable[SyscallRule], listener: Callable[[Call], object]) -> None:
         """Register an observer that sees some calls before their handler does."""
         for one in watched:
-            self._listeners.update(dict.fromkeys(syscall_sets.numbers((one,)), (one, listener)))
+            for number in syscall_sets.numbers((one,)):
+                self._listeners.setdefault(number, []).append((one, listener))
 
     def take(self) -> bool:
         """Dispatch pending calls. Return False if all filtered processes have exited."""
@@ -68,11 +69,11 @@ class SyscallBroker:
 
         Return False if the response found that the caller no longer waits.
         """
-        watched, listener = self._listeners.get(call.number, (None, None))
-        if watched is not None and listener is not None and watched.concerns(call.arguments):
-            # If the caller has exited, there is nothing to count.
-            with contextlib.suppress(OSError):
-                listener(call)
+        for observed, listener in self._listeners.get(call.number, ()):
+            if observed.concerns(call.arguments):
+                # If the caller has exited, there is nothing to count.
+                with contextlib.suppress(OSError):
+                    listener(call)
         watched, handler = self._handlers.get(call.number, (None, self.respond))
         if watched is None or watched.concerns(call.arguments):
             handler(call)

@@ -42,6 +42,13 @@ SYNCS = (
     SyscallRule("syncfs"),
     SyscallRule("msync", ((2, _MS_SYNC),)),
 )
+_FOR_WRITING, _O_DSYNC, _RWF_SYNCS = 0o3, 0o10000, 2 | 4
+SYNCED_WRITES = (
+    SyscallRule("open", ((1, _O_DSYNC), (1, _FOR_WRITING))),
+    SyscallRule("openat", ((2, _O_DSYNC), (2, _FOR_WRITING))),
+    SyscallRule("pwritev2", ((5, _RWF_SYNCS),)),
+)
+"""Calls that make writes durable without any of the `SYNCS`. O_SYNC has the bit of O_DSYNC."""
 WRITES = (
     SyscallRule("write"),
     SyscallRule("pwrite64"),
@@ -264,7 +271,7 @@ def calls_for(what: Mapping[str, Any] | None) -> tuple[SyscallRule, ...]:
     """Return the calls to intercept; see `HostFaultInjector.watch`."""
     requested = what or {}
     return (
-        *(SYNCS if "syncs" in requested else ()),
+        *(SYNCS + SYNCED_WRITES if "syncs" in requested else ()),
         *(FILES if "data" in requested else ()),
         *(COMMAND_SYNCS if "command_syncs" in requested else ()),
         *(ACCESSES if "accesses" in requested else ()),
