@@ -103,7 +103,8 @@ RIVAL_FLOW = ExcuseRule(
 NOTHING_TO_TAKE = ExcuseRule(
     "nothing to take",
     "A flow may miss a `within` while it polls for a message or a lock, for which clients "
-    "compete. So may a flow that is a `read` of a key which does not exist.",
+    "compete. So may a flow that is a `read` of a key which does not exist. Some flow of "
+    "the run must get through.",
     "`expect error rate == 0%`",
     "flow",
     "{count} polled in vain for a message, a lock or a key",

@@ -64,7 +64,7 @@ class Site(Service):
         return [key] in self.recorded() and time.monotonic() > self.jobs.get(key, 0) + 0.15
 
     async def on_take(self, key):
-        return None if self.requests > 3 else self.requests
+        return None if self.requests > 3 or self.has("never_delivers") else self.requests
 
     async def on_slow(self, key):
         await asyncio.sleep(0.5)
@@ -214,6 +214,7 @@ CASES = {
         "run rivals for 2s", "home", "stays_pending", "inconclusive", set()
     ),
     "an empty queue": (RUN, "consume_next", "", "passed", {"nothing to take"}),
+    "a queue that never delivers": (RUN, "consume_next", "never_delivers", "inconclusive", set()),
     "a part after a warm-up": (WARM_UP + EXPORTS, "home", "", "failed", set()),
     "a part after a plain run": ("run traffic for 20s\n" + EXPORTS, "home", "", "failed", set()),
     "a part without a run": (

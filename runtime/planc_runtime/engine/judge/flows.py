@@ -60,7 +60,7 @@ def unexplained_flows(claim: TimedFlows | CheckedFlows) -> list[StoppedFlow]:
     if isinstance(claim, TimedFlows):
         late = (each for each in claim.stopped if _excuse_of_miss(each, claim) is None)
         # The first one is the evidence, so it should leave no doubt.
-        return sorted(late, key=lambda each: each.shares_key)
+        return sorted(late, key=lambda each: each.shares_key or _may_find_nothing(each, claim))
     return [each for each in _lost(claim) if _excuse_of_stop(each, claim) is None]
 
 
@@ -83,7 +83,10 @@ def _of_deadline(claim: TimedFlows) -> Verdict:
         f"missed by {len(late):,} of {_total(claim)} although no fault was active; "
         f"the first ended with {claim.unexcused.first_error}"
     )
-    if doubt := _doubt_about_miss(late[0], claim):
+    if all(_may_find_nothing(each, claim) for each in late):
+        advice = "no flow found anything: make the scenario produce what the flows poll for"
+        verdict = replace(vacuous(claim.wanted, measured), evidence=[advice])
+    elif doubt := _doubt_about_miss(late[0], claim):
         advice = f"{doubt}, or {_how_to_allow(claim)}"
         verdict = inconclusive(claim.wanted, measured)
         verdict = replace(verdict, evidence=[advice], kind=ResultKind.FLOWS_STOPPED)
@@ -118,8 +121,12 @@ def _excuse_of_miss(flow: StoppedFlow, claim: TimedFlows) -> ExcuseRule | None:
             return FLOW_UNDER_FAULT
     if flow.has_rival:
         return RIVAL_FLOW
-    finds_no_key = flow.reply_class is ReplyClass.NEVER_FOUND and flow.may_lack_key
-    return NOTHING_TO_TAKE if finds_no_key or claim.is_competing else None
+    # A service that never gives anything must not pass as one that had too little to give.
+    return NOTHING_TO_TAKE if claim.completed and _may_find_nothing(flow, claim) else None
+
+
+def _may_find_nothing(flow: StoppedFlow, claim: TimedFlows) -> bool:
+    return claim.is_competing or (flow.reply_class is ReplyClass.NEVER_FOUND and flow.may_lack_key)
 
 
 def _of_expect(claim: CheckedFlows) -> Verdict:
