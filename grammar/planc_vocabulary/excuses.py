@@ -57,13 +57,6 @@ UNTIMED_REQUEST = ExcuseRule(
     "request",
     "the latency leaves out {count} with a refused connection or an aborted transaction",
 )
-SETTLING = ExcuseRule(
-    "settling",
-    "`outside faults` leaves out the first second after each fault, in which clients reconnect.",
-    "`after heal`",
-    "request",
-    "the measure leaves out {count} in the first second after a fault",
-)
 
 # --- flows ---
 
@@ -187,13 +180,6 @@ FATAL_FAULT = ExcuseRule(
     "`always all(nodes(CLUSTER).running)`",
     "exit",
     "{node} has exited, which a fault allows: {cause}",
-)
-UNREAD_CLOCK = ExcuseRule(
-    "unread clock",
-    "A shift of the wall clock needs no effect. A system that never reads that clock is immune.",
-    "`drift`",
-    "fault",
-    "{line}: `{fault}` had no effect, because no node read its wall clock",
 )
 LATE_WAIT = ExcuseRule(
     "late wait",

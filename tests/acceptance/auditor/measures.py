@@ -39,7 +39,7 @@ def measure(passed, measure, name, load, window, comparison, bound):
     ]
 
     def misses(excuses):
-        selected = within(window, sent, passed, settles="settling" in excuses)
+        selected = within(window, sent, passed)
         extents = ([e for e in selected if e.intended >= t - ROUNDING] for t in _starts(passed))
         if not (values := [_values(measure, each, excuses, passed) for each in extents if each]):
             raise CannotAudit("the history has no operation that it could measure")

@@ -7,7 +7,7 @@ from math import inf
 from .outcomes import ROUNDING, Contradiction
 
 _CHECKS = ("expect", "eventually", "stays")
-_CLOCK_SHIFTS = ("skew", "jump")
+_NEED_NO_EFFECT = ("crash", "pause", "skew", "jump")
 _LASTING = 20
 """The number of errors at the end of a history that show that an operation has not recovered."""
 _RECOVERY_EXEMPTIONS = (
@@ -78,11 +78,10 @@ def _number(location):
 def faults_have_effects(record):
     idle = {each["line"] for each in record.summary["idle_faults"]}
     for each in record.summary["faults"]:
-        is_idle = each["met"] == 0 and each["kind"] not in ("crash", "pause")
+        is_idle = each["met"] == 0 and each["kind"] not in _NEED_NO_EFFECT
         others = (e for e in record.summary["faults"] if e["line"] == each["line"])
         if each["line"] not in idle and is_idle and not any(e["met"] for e in others):
-            excuses = ("unread clock",) if each["kind"] in _CLOCK_SHIFTS else ()
-            yield Contradiction(f"`{each['name']}` had no effect", excuses)
+            yield Contradiction(f"`{each['name']}` had no effect")
 
 
 def answers_were_lost(record):

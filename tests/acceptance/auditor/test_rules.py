@@ -152,10 +152,10 @@ CASES = {
         {"text": "expect availability during faults > 10%", "history": OUTAGE, "faults": CRASH},
         {"text": "expect availability outside faults == 100%"},
     ),
-    "errors just after a fault": (
+    "errors more than a second after a fault": (
         {"text": "expect availability outside faults == 100%", "history": OUTAGE}
-        | {"faults": [fault("crash", 1.5, 6.5)]},
-        {"result": {"excuses": excused("settling")}},
+        | {"faults": [fault("crash", 1.5, 5.5)]},
+        {"faults": [fault("crash", 1.5, 6.5)]},
     ),
     "latency above a constant": (
         {"text": "expect p90 latency < soon", "history": every_second("home", took=0.3)}

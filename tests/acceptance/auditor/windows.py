@@ -13,7 +13,7 @@ WINDOW = (
 _SETTLING = 1.0
 
 
-def within(window, operations, passed, *, settles=True):
+def within(window, operations, passed):
     faults = [each for each in passed.record.faults if each.start <= passed.at]
 
     def meets_fault(operation, settling=0.0):
@@ -28,7 +28,7 @@ def within(window, operations, passed, *, settles=True):
         case "during faults":
             return [each for each in operations if meets_fault(each)]
         case "outside faults":
-            return [each for each in operations if not meets_fault(each, _SETTLING * settles)]
+            return [each for each in operations if not meets_fault(each, _SETTLING)]
         case "before faults":
             first = min((each.start for each in faults), default=inf)
             return [each for each in operations if each.completed < first]

@@ -187,7 +187,7 @@ CASES = {
     "an outage within the limit": (CRASH + "expect downtime < 2s", "home", "", "passed", set()),
     "errors while clients reconnect": (
         CRASH + "expect error rate outside faults == 0%", "home", "starts_slowly", "passed",
-        {"settling"},
+        set(),
     ),
     "no error after the heal": (
         CRASH + "expect error rate outside faults == 0%", "home", "", "passed", set()
@@ -241,8 +241,7 @@ CASES = {
         set(),
     ),
     "a clock that nobody reads": (
-        "run traffic for 2s { at 1s jump n1 by 1h for 500ms }", "home", "", "passed",
-        {"unread clock"},
+        "run traffic for 2s { at 1s jump n1 by 1h for 500ms }", "home", "", "passed", set()
     ),
 }  # fmt: skip
 

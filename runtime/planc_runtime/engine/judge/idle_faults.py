@@ -7,9 +7,8 @@ from planc_runtime.engine.record.facts import FaultFacts, Rules
 from planc_runtime.history.verdict import Concern
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import Reason
-from planc_vocabulary.excuses import UNREAD_CLOCK
 from planc_vocabulary.faults import CLOCK_SHIFTS
-from planc_vocabulary.result_kinds import Excused, ResultKind
+from planc_vocabulary.result_kinds import ResultKind
 
 
 def fault_reasons(faults: Sequence[FaultFacts], *, may_be_idle: bool) -> Iterator[Reason]:
@@ -45,15 +44,10 @@ def missed_faults(faults: Sequence[FaultFacts]) -> Iterator[FaultFacts]:
 def ineffective_faults(faults: Sequence[FaultFacts]) -> list[FaultFacts]:
     """Return the first fault of each statement whose faults were applied but had no effect.
 
-    One fault of the statement that had an effect, or whose effect is unknown, is enough.
+    One fault of the statement that had an effect, or whose effect is unknown, is enough. A shift
+    of the wall clock needs none, because a system that never reads that clock is immune.
     """
     return [each for each in _without_effect(faults) if each.kind not in CLOCK_SHIFTS]
-
-
-def unread_clocks(faults: Sequence[FaultFacts]) -> Iterator[Excused]:
-    for each in _without_effect(faults):
-        if each.kind in CLOCK_SHIFTS:
-            yield UNREAD_CLOCK.used(1, line=each.line, fault=each.name)
 
 
 def _without_effect(faults: Sequence[FaultFacts]) -> Iterator[FaultFacts]:

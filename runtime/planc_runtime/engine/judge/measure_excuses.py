@@ -12,12 +12,11 @@ from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import name_statuses, with_absences
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.history.windows import Timeline, Window, WindowKind
+from planc_runtime.history.windows import Timeline, Window
 from planc_runtime.interfaces.reply_class import DECLINED, ReplyClass
 from planc_vocabulary.excuses import (
     ABSENT_KEY,
     DECLINED_REQUEST,
-    SETTLING,
     UNTIMED_REQUEST,
     ExcuseRule,
 )
@@ -31,8 +30,7 @@ def covered_operations(
     measure: str, of: str | None, history: History, timeline: Timeline, window: Window
 ) -> dict[ExcuseRule, list[Operation]]:
     """Return the operations that each excuse covers in a measure."""
-    settles = window.kind is WindowKind.OUTSIDE_FAULTS and bool(timeline.faults)
-    if not settles and all(o.outcome is Outcome.OK for o in history):
+    if all(o.outcome is Outcome.OK for o in history):
         return {}
     operations = counted(measure, with_absences(history.operations), of)
     inside = timeline.select(History(operations), window).operations
@@ -42,10 +40,6 @@ def covered_operations(
     if measure == "latency":
         timed = {id(o) for o in sampled(measure, operations, timeline, window)[0]}
         covered[UNTIMED_REQUEST] = [o for o in inside if o.completed and id(o) not in timed]
-    if settles:
-        unsettled = replace(timeline, settle=0.0).select(History(operations), window)
-        measured = {id(o) for o in inside}
-        covered[SETTLING] = [o for o in unsettled if id(o) not in measured]
     return {rule: found for rule, found in covered.items() if found}
 
 
@@ -68,8 +62,8 @@ def with_excuses(
     """Add to a pass the excuses that it needs, or all of them if it needs only one of several."""
 
     def needs(rules: Collection[ExcuseRule]) -> bool:
-        errors = {o.index for rule in rules if rule is not SETTLING for o in covered[rule]}
-        return check(_Unexcused(errors, settles=SETTLING not in rules)).result is not Result.PASSED
+        errors = {o.index for rule in rules for o in covered[rule]}
+        return check(_Unexcused(errors)).result is not Result.PASSED
 
     if not covered or not needs(covered):
         return passed
@@ -87,9 +81,9 @@ def _used(rule: ExcuseRule, operations: Sequence[Operation]) -> Excused:
 class _Unexcused(OverloadCorrection):
     """A view of a run in which some operations are errors."""
 
-    def __init__(self, errors: Collection[int], *, settles: bool) -> None:
+    def __init__(self, errors: Collection[int]) -> None:
         super().__init__()
-        self._errors, self._settles = errors, settles
+        self._errors = errors
 
     def history(self, history: History) -> History:
         return History(
@@ -98,6 +92,3 @@ class _Unexcused(OverloadCorrection):
                 for o in history
             ]
         )
-
-    def timeline(self, timeline: Timeline) -> Timeline:
-        return timeline if self._settles else replace(timeline, settle=0.0)

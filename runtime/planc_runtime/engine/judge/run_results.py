@@ -12,7 +12,6 @@ from typing import Any
 from planc_runtime.engine.judge.dispatch import judge, judge_observed
 from planc_runtime.engine.judge.exemptions import exemption
 from planc_runtime.engine.judge.findings import Finding
-from planc_runtime.engine.judge.idle_faults import unread_clocks
 from planc_runtime.engine.judge.needs import Need
 from planc_runtime.engine.judge.run_doubts import RunDoubts
 from planc_runtime.engine.record.claims import (
@@ -251,7 +250,6 @@ class RunResults:
         if closed.hindrances:
             self._doubt_all_failures(closed.hindrances)
         self.reasons += RunDoubts(self.record, self.findings).reasons(closed)
-        self.excuses |= dict.fromkeys(unread_clocks(self.record.faults))
         self.has_all_results = True
         if self.ending is Ending.UNDECIDED:
             self.ending = Ending.COMPLETED
