@@ -2,7 +2,6 @@
 
 from dataclasses import replace
 
-from . import systems
 from .case import Case, Defect
 from .law import Pair
 from .variations import LAWS
@@ -11,7 +10,6 @@ _CRASH_N1, _CRASH_N3 = ("at 2s crash n1 for 500ms",), ("at 2s crash n3 for 500ms
 _ERRORS = Case(defect=Defect("500", since=1, until=3))
 _TWO_LOADS = replace(_ERRORS, after=("run traffic for 2s", "expect error rate < 1%"))
 _FOLLOWER = Case(gateways=3, defect=Defect("500", "write", nodes=("n3",), since="restart"))
-_ONE_KEY = Defect("500", "read", key=0, since="restart")
 
 
 def _pair(law: str, kind: str, first: Case, **changes: object) -> Pair:
@@ -36,12 +34,6 @@ KNOWN = (
         "the-default-client-asks-one-node",
         replace(_FOLLOWER, clients=None, faults=_CRASH_N1).with_defect(nodes=()),
         faults=_CRASH_N3,
-    ),
-    _pair(
-        "moved-defect",
-        "one-key-fails-at-one-of-three-nodes",
-        Case(systems.SET, gateways=1, defect=_ONE_KEY, faults=_CRASH_N1),
-        gateways=3,
     ),
     _pair(
         "blind-check",

@@ -15,6 +15,7 @@ from .variations import LAWS
 pytestmark = pytest.mark.process
 
 _CRASH_N1 = ("at 2s crash n1 for 500ms",)
+_ONE_KEY = Defect("500", "read", key=0, since="restart")
 _QUEUE = Case(systems.QUEUE, defect=Defect("500", "enqueue", since="restart"), faults=_CRASH_N1)
 
 
@@ -28,6 +29,12 @@ FORMER = (
         "dequeue-never-works-again",
         _QUEUE,
         defect=replace(_QUEUE.defect, operation="dequeue"),
+    ),
+    _pair(
+        "moved-defect",
+        "one-key-fails-at-one-of-three-nodes",
+        Case(systems.SET, gateways=1, defect=_ONE_KEY, faults=_CRASH_N1),
+        gateways=3,
     ),
 )
 

@@ -1,7 +1,7 @@
 """Search for keys that a fault may have made unreadable, in a store that still serves others."""
 
 from collections import defaultdict
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
@@ -9,7 +9,7 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.clients.answers import Answer, answer_of
 from planc_runtime.engine.evidence.key_reader import keyed_read
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, is_served
-from planc_runtime.engine.recovery.tolerance import FEWEST, Tolerance
+from planc_runtime.engine.recovery.tolerance import FEWEST, MOST, Tolerance
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, kind_of, verb_of
@@ -18,10 +18,15 @@ from planc_runtime.interfaces.reply_class import KEY_MISSING
 from planc_runtime.plan.declarations.entities import Workload
 
 _FINAL = "final_read"
+_Reads = Sequence[Operation]
+"""Those of one key."""
 
 
 def damaged_keys(history: History, ending: LoadEnding) -> list[Suspect]:
-    """Return the reads of each key whose last reads got an error, the latest key first."""
+    """Return the reads of each key whose last reads got an error, the latest key first.
+
+    Each node that must serve reads by itself must serve those of every key.
+    """
     workload = ending.workload
     if (read := keyed_read(workload.client)) is None:
         return []
@@ -38,22 +43,54 @@ def damaged_keys(history: History, ending: LoadEnding) -> list[Suspect]:
     reports_absence = any(
         o.f == read.name and _found_nothing(o) for e in by_key.values() for o in e
     )
+    # Some services answer an absent key with an error, with or without faults.
+    usable = [
+        [o for o in each if o.f == read.name]
+        for each in by_key.values()
+        if (reports_absence or _exists(each)) and _was_usable(each, ending)
+    ]
     all_reads = [o for each in by_key.values() for o in each if o.f == read.name]
-    usual = ending.tolerance_of(sorted(all_reads, key=lambda o: o.invoked))
+    all_reads.sort(key=lambda o: o.invoked)
+    whole = Suspect(workload, read.name, ending.nodes, all_reads, ending.tolerance_of(all_reads))
+    damaged = [*_damaged(whole, usable, ending.recent)]
+    for node in ending.by_node(whole):
+        damaged += _damaged_on_node(node, usable, ending)
+    return _latest_first(damaged)
+
+
+def _damaged_on_node(node: Suspect, keys: Sequence[_Reads], ending: LoadEnding) -> list[Suspect]:
+    """Return the keys that one node cannot read, although it has served others since the heal."""
+    if _first_service(node, ending.recent) == inf:
+        return []
+    own = [[o for o in each if node.nodes[0].received(o)] for each in keys]
+    if node.tolerance.errors:
+        # A node may hold only some of the keys.
+        first = ending.healing.first_fault
+        own = [each for each in own if any(o.served and o.invoked < first for o in each)]
+    # A node that was slow to start may have failed a read of thousands of keys.
+    return _latest_first(_damaged(node, own, ending.recent))[:MOST]
+
+
+def _latest_first(keys: Iterable[Suspect]) -> list[Suspect]:
+    return sorted(keys, key=lambda each: -each.requests[-1].invoked)
+
+
+def _damaged(reads: Suspect, keys: Sequence[_Reads], since: float) -> Iterator[Suspect]:
+    """Yield the part of some reads for each key whose last reads since a time got an error."""
+    usual = reads.tolerance
     tolerance = usual if usual.errors else Tolerance(FEWEST)
-    since_heal = (o for o in all_reads if o.invoked >= ending.recent and is_served(workload, o))
-    serves_at = inf if usual.errors else min((o.invoked for o in since_heal), default=inf)
-    damaged = []
-    for operations in by_key.values():
-        reads = [o for o in operations if o.f == read.name and o.invoked >= ending.recent]
+    serves_at = inf if usual.errors else _first_service(reads, since)
+    for of_key in keys:
+        late = [o for o in of_key if o.invoked >= since]
         # An earlier error counts if it is unusual, and came when the store served other keys.
-        decisive = [*reads[-1:], *(o for o in reads[-FEWEST:] if o.invoked > serves_at)]
-        if not any(_is_error(workload, o) for o in decisive):
-            continue
-        # Some services answer an absent key with an error, with or without faults.
-        if (reports_absence or _exists(operations)) and _was_usable(operations, ending):
-            damaged.append(Suspect(workload, read.name, ending.nodes, reads, tolerance, True))
-    return sorted(damaged, key=lambda each: -each.requests[-1].invoked)
+        decisive = [*late[-1:], *(o for o in late[-FEWEST:] if o.invoked > serves_at)]
+        if any(_is_error(reads.workload, o) for o in decisive):
+            yield replace(reads, requests=late, tolerance=tolerance, is_of_key=True)
+
+
+def _first_service(reads: Suspect, since: float) -> float:
+    served = (o for o in reads.requests if o.invoked >= since and is_served(reads.workload, o))
+    return min((o.invoked for o in served), default=inf)
 
 
 def _is_error(workload: Workload, request: Operation, name: str = "") -> bool:
