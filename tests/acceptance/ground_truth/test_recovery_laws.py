@@ -310,6 +310,19 @@ def test_a_moment_in_which_the_service_works(project, rng, moment, system):
     check(project, system, drawn(system, rng).plus(traits=f"moment={MOMENTS[moment](rng)}"))
 
 
+FLAPPING = {
+    "the load ends in an open moment": ("ruined", Case("flaps=2:8", length="14s")),
+    "the clients have left the node": ("ruined", Case("flaps=2:8", nodes=3, length="8200ms")),
+    "the probes begin in an open moment": ("ruined", Case("flaps=2:8", nodes=3, length="13s")),
+    "it settles": ("slow", Case("flaps=2:8 until=25", nodes=3, length="13s")),
+}
+
+
+@pytest.mark.parametrize(("system", "case"), FLAPPING.values(), ids=FLAPPING)
+def test_a_port_that_is_mostly_closed(project, system, case):
+    check(project, system, case)
+
+
 # --- law 5: a minority stays away ---
 
 GROUP = Case(nodes=3, service=ROLES, timeline="")

@@ -24,7 +24,7 @@ async def outages_beyond(
 ) -> list[Outage]:
     """Return the operations that get nothing but errors until the bound has passed."""
     starts = {
-        replace(each, tolerance=ONE_SUCCESS): max(start, ending.healing.last_fault)
+        replace(each, tolerance=ONE_SUCCESS, probation=None): max(start, ending.healing.last_fault)
         for each in suspects
         if _is_measured(each, bound) and (start := _outage_start(each)) is not None
     }

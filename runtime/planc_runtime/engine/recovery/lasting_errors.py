@@ -3,7 +3,7 @@
 Errors violate no property of a history, so every check may pass on a store that a crash has ruined.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
@@ -221,16 +221,30 @@ class LastingErrors:
         found = [
             each
             for whole in operations
-            for each in (whole, *ending.by_node(whole))
-            if each.ends_badly or each.ends_declined or ending.finds_nothing(each)
+            for each in self._on_probation([whole, *ending.by_node(whole)], ending)
+            if each.ends_badly
+            or each.ends_declined
+            or each.has_relapsed
+            or ending.finds_nothing(each)
             if not self._is_excused(each, ending, others_work=works)
         ]
         yield from found
-        yield from self._samples(proven, ending, others_work=works)
+        yield from self._on_probation(self._samples(proven, ending, others_work=works), ending)
         yield from self._unasked(proven, ending, others_work=works)
         keys = damaged_keys(self.oplog.history, ending)
         if keys and not self._is_excused(keys[0], ending, others_work=works):
             yield from keys
+
+    def _on_probation(self, suspects: Iterable[Suspect], ending: LoadEnding) -> Iterator[Suspect]:
+        """Yield some suspects, with the time for which each must keep working."""
+        for each in suspects:
+            # A load that runs on has its own rule, and a long series would empty a queue.
+            is_exempt = self.circumstances.extends_loads or may_block(
+                each.workload.client, each.operation
+            )
+            if each.has_worked and not is_exempt:
+                each.probation = ending.probation_of(each, self.probes.retries.now())
+            yield each
 
     def _samples(
         self, proven: Sequence[Suspect], ending: LoadEnding, *, others_work: bool

@@ -75,6 +75,11 @@ class Outage:
         return self.suspect.may_be_refused and bool(is_refused)
 
     @property
+    def is_breakdown(self) -> bool:
+        """Whether neither a limit nor the state of the service can explain the reply."""
+        return not (self.refusal or self.is_throttled or self.is_due_to_state)
+
+    @property
     def doubts(self) -> tuple[bool, bool]:
         """The order of reporting. An outage that may still be excused must not hide another."""
         return self.refusal is not None, self.answer is not Answer.ERROR
@@ -98,6 +103,10 @@ class _Series:
     suspect: Suspect
     served: int = 0
     missed: list[Outage] = field(default_factory=list)
+    streak: list[Outage] = field(default_factory=list)
+    """The breakdowns since the last probe that had none."""
+    has_passed: bool = False
+    """True if enough probes were served, so that only a relapse can still count."""
 
     @property
     def sent(self) -> int:
@@ -106,6 +115,8 @@ class _Series:
     @property
     def outage(self) -> Outage | None:
         """A limiter that lets some probes through shows a service that works."""
+        if self.has_passed:
+            return self.streak[-1] if len(self.streak) >= self.suspect.tolerance.streak else None
         errors = [each for each in self.missed if not each.is_throttled]
         if len(errors) <= self.suspect.tolerance.errors and self.served:
             return None
@@ -113,11 +124,15 @@ class _Series:
             errors or self.missed, key=lambda each: each.answer is Answer.ERROR, default=None
         )
 
-    def is_complete(self, *, is_late: bool) -> bool:
+    def is_complete(self, *, is_late: bool, is_on_probation: bool) -> bool:
         tolerance = self.suspect.tolerance
+        if self.has_passed:
+            return bool(self.outage) or not (is_on_probation or self.streak)
         if len(self.missed) > tolerance.errors and self.outage:
             return True
-        return self.sent >= tolerance.requests or (is_late and self.served >= FEWEST)
+        has_enough = self.sent >= tolerance.requests or (is_late and self.served >= FEWEST)
+        self.has_passed = has_enough and is_on_probation and not self.outage
+        return has_enough and not self.has_passed
 
 
 @dataclass(frozen=True, slots=True)
@@ -172,16 +187,26 @@ class Probes:
                 ):
                     continue
                 await self._add_probe(series, next(open_[suspect]))
-                is_late = self.retries.now() - began > gap * suspect.tolerance.requests
-                if not series.is_complete(is_late=is_late):
+                seconds = self.retries.now() - began
+                is_late = seconds > gap * suspect.tolerance.requests
+                is_on_probation = seconds < self._probation(suspect)
+                if not series.is_complete(is_late=is_late, is_on_probation=is_on_probation):
                     unfinished.append(series)
                 elif (outage := series.outage) and counts(outage):
                     found.append(outage)
+                    if suspect.probation and outage.is_breakdown:
+                        suspect.probation.failed_until = self.retries.now()
                 else:
                     del open_[suspect]
             if running := unfinished:
                 await asyncio.sleep(gap)
         return found
+
+    def _probation(self, suspect: Suspect) -> float:
+        """A long series of duplicates may get errors from a healthy service."""
+        if suspect.probation is None or self.sender.repeats_arguments(suspect):
+            return 0.0
+        return suspect.probation.seconds
 
     async def _add_probe(self, series: _Series, args: Sequence[Any]) -> None:
         suspect, missed = series.suspect, []
@@ -197,6 +222,7 @@ class Probes:
             refers = suspect.is_of_node and reply.fields.get("status") in MISDIRECTED
             if answer is Answer.SERVED or refers or (answer is Answer.SILENCE and is_waiting):
                 series.served += 1
+                series.streak.clear()
                 suspect.served_probes += 1
                 # The others may each cost a timeout.
                 suspect.nodes = [node, *(each for each in suspect.nodes if each is not node)]
@@ -206,3 +232,4 @@ class Probes:
         worst = max(missed, key=lambda each: (not each.is_referral, each.answer is Answer.ERROR))
         silent = [each.node for each in missed if each.answer is Answer.SILENCE]
         series.missed.append(replace(worst, silent=silent))
+        series.streak = [*series.streak, series.missed[-1]] if worst.is_breakdown else []

@@ -76,6 +76,10 @@ class Sender:
             requests = [each for each in requests if is_served(workload, each)] or requests
         return cycle([each.args for each in reversed(requests[-MOST:])])
 
+    def repeats_arguments(self, suspect: Suspect) -> bool:
+        """Return whether the probes of a suspect are duplicates of earlier changes."""
+        return (suspect.workload.name, suspect.operation) in self._repeated
+
     async def send(
         self,
         workload: Workload,

@@ -20,6 +20,7 @@ from planc_runtime.engine.clients.answers import (
 )
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.recovery.healing import Healing
+from planc_runtime.engine.recovery.probation import Probation, probation_after
 from planc_runtime.engine.recovery.tolerance import (
     BASELINE,
     FEWEST,
@@ -70,6 +71,7 @@ class Suspect:
     """True if its operation may block, but a healthy service has no reason to let it wait."""
     peers: Sequence[ClusterNode] = ()
     """If it is of one node: all that have shown that such a node serves the operation."""
+    probation: Probation | None = None
     answers: list[Answer] = field(init=False)
     """Those of its last requests."""
     served_probes: int = field(init=False, default=0)
@@ -84,6 +86,10 @@ class Suspect:
     @property
     def ends_declined(self) -> bool:
         return self.needs_success and _ends_declined(self.workload, self.requests, FEWEST)
+
+    @property
+    def has_relapsed(self) -> bool:
+        return self.probation is not None and self.probation.has_relapsed
 
     @property
     def has_worked(self) -> bool:
@@ -233,6 +239,11 @@ class LoadEnding:
         if not may_block(self.workload.client, suspect.operation) or self.has_stopped(suspect):
             return False
         return suspect.ends_badly and Answer.ERROR not in suspect.answers
+
+    def probation_of(self, suspect: Suspect, now: float) -> Probation:
+        node = suspect.nodes[0].name if suspect.peers else None
+        requests, streak = self.by_operation[suspect.operation], suspect.tolerance.streak
+        return probation_after(requests, node, self.healing.healed_at, now, streak)
 
     def by_node(self, whole: Suspect) -> Iterator[Suspect]:
         """Yield the requests to each node that must serve an operation, and has got it lately."""

@@ -22,6 +22,11 @@ class Tolerance:
     requests: int
     errors: int = 0
 
+    @property
+    def streak(self) -> int:
+        """The errors in a row that are an outage, however many requests have succeeded."""
+        return FEWEST + self.errors
+
     def is_exceeded(self, answers: Sequence[Answer]) -> bool:
         """Return whether the last answers are worse than this. Few errors alone are, too."""
         last = answers[-self.requests :]

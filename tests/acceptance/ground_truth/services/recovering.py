@@ -4,6 +4,7 @@ breaks   what fails after a restart or a disk error: `all`, `key`, or operations
 life     the only start of the node that is broken; the first restart begins life 2
 until    the seconds after which the outage ends by itself
 moment   when it works nevertheless: `requests:N`, `seconds:FROM:TO` or `every:N`
+flaps    the seconds for which the port is open and then closed after a restart, as `OPEN:CLOSED`
 error    a status, a Redis error, a gRPC code, `lost` or `hang`; `read_error` is that of `read`
 noise    errors with or without a fault: `random:PERCENT` or `every:N`
 race     the number of requests after which three overlapping ones have the effect of a restart
@@ -49,6 +50,21 @@ class Recovering(Service):
         self.key_writes = Counter()
         self.members = sorted({node.name, *(each.name for each in node.peers)})
         self.lost, self.has_lost = set(), False
+
+    async def run(self):
+        if "flaps" in self.traits and self.hit_at:
+            await self.flap(*map(float, self.traits["flaps"].split(":")))
+        await super().run()
+
+    async def flap(self, open_for, closed_for):
+        while self.age() < float(self.traits.get("until", FOREVER)):
+            port = self.node.ports["http"]
+            server = await asyncio.start_server(self._serve, self.node.address, port)
+            await asyncio.sleep(open_for)
+            server.close()
+            server.close_clients()
+            self.expose()
+            await asyncio.sleep(closed_for)
 
     async def watch(self, peer):
         while True:
