@@ -192,7 +192,7 @@ class TrialLoop(Explorer):
         async with run as block:
             yield block
         if any(any(flow_checks(each)) for each in workloads):
-            await self._recovery.flows.check()
+            await self._recovery.check_flows()
 
     @asynccontextmanager
     async def _explore(self, activity: Activity) -> AsyncIterator[Block]:

@@ -1,27 +1,29 @@
 """The entry point of the judgement of recovery, at a scenario's end or while it goes on."""
 
 from collections.abc import Collection
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from math import inf
 
+from planc_runtime.engine.loads.flow_expectations import flow_checks
 from planc_runtime.engine.record.recovery import Restarted, Untestable
 from planc_runtime.engine.recovery.commands import CommandRecovery
 from planc_runtime.engine.recovery.healing import Healings, has_exited
-from planc_runtime.engine.recovery.interrupted_flows import InterruptedFlows
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors
 from planc_runtime.engine.recovery.load_extension import Demand, LoadExtension
 from planc_runtime.engine.recovery.restarted_nodes import RestartedNodes
-from planc_runtime.engine.recovery.stuck_loads import StuckLoads
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.fault_periods import end_of
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.open_claims import OpenClaims
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.implied_checks import REST_SERVES, WORKS_AGAIN, Has
 lazy from planc_runtime.engine.recovery.comparison_run import ComparisonRun
+lazy from planc_runtime.engine.recovery.interrupted_flows import InterruptedFlows
 lazy from planc_runtime.engine.recovery.minorities import Minorities
 lazy from planc_runtime.engine.recovery.streams import StreamRecovery
+lazy from planc_runtime.engine.recovery.stuck_loads import StuckLoads
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,10 +35,9 @@ class Recovery:
     commands: CommandRecovery
     extension: LoadExtension
     lasting_errors: LastingErrors
-    stuck_loads: StuckLoads
-    flows: InterruptedFlows
     restarted_nodes: RestartedNodes
     claims: OpenClaims
+    _examined_flows: set[int] = field(default_factory=set)
 
     async def check_before_heal(self, *, completed: bool) -> None:
         """Judge what the last heal would hide. `completed` is False after an error."""
@@ -100,7 +101,9 @@ class Recovery:
         await self.commands.check()
         await self.extension.check(Demand(only_proven=not self._may_precede_requests))
         workloads = list(dict.fromkeys(self.phases.workloads))
-        await self.stuck_loads.check([e for e in workloads if not self._was_reached(e.on.name)])
+        unreached = (each for each in workloads if not self._was_reached(each.on.name))
+        if failing := [each for each in unreached if self._had_failures(each.name)]:
+            await StuckLoads(self.lasting_errors).check(failing)
         if minorities := self._minorities():
             await minorities.check_after_heal()
         if WORKS_AGAIN.applies(self._observed()):
@@ -108,7 +111,24 @@ class Recovery:
             if any(each.subscribers for each in workloads):
                 errors = self.lasting_errors
                 await StreamRecovery(errors.circumstances, errors.probes).check(workloads)
-        await self.flows.check()
+        await self.check_flows()
+
+    async def check_flows(self) -> None:
+        """Judge the flows that a fault has interrupted since the last call."""
+        if not any(any(flow_checks(each)) for each in self.phases.workloads):
+            return
+        errors = self.lasting_errors
+        flows = InterruptedFlows(
+            self.recorder,
+            errors.oplog,
+            self.phases,
+            self.healings.faults,
+            errors.circumstances,
+            errors.probes.sender,
+            errors.probes.retries,
+            self._examined_flows,
+        )
+        await flows.check()
 
     async def check_now(self, *, only_proven: bool = False, ignored: Collection[str] = ()) -> None:
         """Judge a run that goes on. `ignored` names the workloads that must not be repeated."""
@@ -126,7 +146,7 @@ class Recovery:
             demand = replace(demand, since=self.phases.now())
         await self.extension.check(demand)
         await self.commands.verify_passes()
-        await self.flows.check()
+        await self.check_flows()
 
     def seconds_taken(self, waited_until: float) -> float:
         """Return the time from the last heal until everything worked and the checks held."""
@@ -139,6 +159,10 @@ class Recovery:
             | Has.FAULT.given(self.healings.applied)
             | Has.ABSENCE.given(self.lasting_errors.circumstances.unhealed or has_exit)
         )
+
+    def _had_failures(self, workload: str) -> bool:
+        loads = (e for block in self.phases.blocks for e in block.loads if e.name == workload)
+        return any(each.turned_away or each.outcomes[Outcome.OK] < each.sent for each in loads)
 
     def _was_reached(self, cluster: str) -> bool:
         return self.healings.of(cluster).is_direct

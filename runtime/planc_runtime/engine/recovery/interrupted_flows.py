@@ -8,7 +8,7 @@ handed out once, which the same check of flows that did complete shows.
 import asyncio
 from collections import defaultdict
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import partial
 from itertools import islice
 
@@ -50,7 +50,7 @@ class InterruptedFlows:
     circumstances: Circumstances
     sender: Sender
     retries: Retries
-    _examined: set[int] = field(default_factory=set)
+    examined: set[int]
     """A hunt checks after each trial, and a check may have taken a flow's result."""
 
     async def check(self) -> None:
@@ -67,8 +67,8 @@ class InterruptedFlows:
     async def _check(self, workload: Workload, name: str) -> None:
         alike = with_same_flows(workload, self.phases.workloads)
         flows = flows_of(alike, name, self.oplog.history)
-        new = [o for o in flows_of([workload], name, flows) if o.index not in self._examined]
-        self._examined.update(o.index for o in new)
+        new = [o for o in flows_of([workload], name, flows) if o.index not in self.examined]
+        self.examined.update(o.index for o in new)
         for position, stopped in _interrupted(workload, new, fault_periods(self.faults)).items():
             rest = Remainder.of(workload, name, position)
             if rest is None or self.recorder.has_failed:

@@ -7,7 +7,13 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
-from planc_runtime.engine.clients.answers import Answer, depends_on_state, is_read_only, may_block
+from planc_runtime.engine.clients.answers import (
+    Answer,
+    answer_to,
+    depends_on_state,
+    is_read_only,
+    may_block,
+)
 from planc_runtime.engine.judge.exemptions import excuse_for_stress_run, exemption
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.overload.patience import Patience
@@ -25,7 +31,6 @@ from planc_runtime.engine.recovery.circumstances import (
     Circumstances,
     later_restart,
 )
-from planc_runtime.engine.recovery.damaged_keys import damaged_keys
 from planc_runtime.engine.recovery.healing import WaitReady
 from planc_runtime.engine.recovery.probes import Outage, Probes
 from planc_runtime.engine.recovery.suspects import (
@@ -48,6 +53,7 @@ from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.scenario_runs import Run
 lazy from planc_runtime.engine.recovery import messages
+lazy from planc_runtime.engine.recovery.damaged_keys import damaged_keys
 lazy from planc_runtime.engine.recovery.declared_bound import outages_beyond
 
 _Finding = tuple[Suspect, Unserved]
@@ -231,7 +237,9 @@ class LastingErrors:
         yield from found
         yield from self._on_probation(self._samples(proven, ending, others_work=works), ending)
         yield from self._unasked(proven, ending, others_work=works)
-        keys = damaged_keys(self.oplog.history, ending)
+        history, client = self.oplog.history, ending.workload.client
+        late = (answer_to(client, o) for o in history if o.invoked >= ending.recent)
+        keys = damaged_keys(history, ending) if Answer.ERROR in late else []
         if keys and not self._is_excused(keys[0], ending, others_work=works):
             yield from keys
 

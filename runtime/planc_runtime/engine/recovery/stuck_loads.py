@@ -14,7 +14,6 @@ from planc_runtime.engine.record.recovery import (
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors
 from planc_runtime.engine.recovery.probes import Outage
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, requests_by_operation
-from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.declarations.entities import Workload
 from planc_vocabulary.implied_checks import NOT_STUCK, Has
 from planc_vocabulary.scenario_runs import Run
@@ -26,7 +25,7 @@ class StuckLoads:
     errors: LastingErrors
 
     async def check(self, workloads: Sequence[Workload]) -> None:
-        """Judge the workloads that no fault has reached."""
+        """Judge the workloads that no fault has reached, and that had failures nevertheless."""
         recorder, probes = self.errors.recorder, self.errors.probes
         suspects = [*self._suspects(workload) for workload in workloads]
         if not NOT_STUCK.applies(Has.STRESS.given(recorder.summary.run is Run.STRESS)):
@@ -54,8 +53,6 @@ class StuckLoads:
         blocks = circumstances.phases.blocks
         loads = [each for block in blocks for each in block.loads if each.name == workload.name]
         is_busy = any(each.turned_away for each in loads)
-        if not (is_busy or any(each.outcomes[Outcome.OK] < each.sent for each in loads)):
-            return []
         nodes = self.errors.probes.sender.running_nodes(workload)
         requests = requests_by_operation(self.errors.oplog.history, workload)
         ending = LoadEnding(workload, circumstances.healings.of(workload.on.name), nodes, requests)

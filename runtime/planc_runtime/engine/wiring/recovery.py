@@ -1,13 +1,11 @@
 """Construction of the checks that a service works again after its faults."""
 
 from planc_runtime.engine.recovery.check import Recovery
-from planc_runtime.engine.recovery.interrupted_flows import InterruptedFlows
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors
 from planc_runtime.engine.recovery.load_extension import LoadExtension
 from planc_runtime.engine.recovery.probes import Probes
 from planc_runtime.engine.recovery.restarted_nodes import RestartedNodes
 from planc_runtime.engine.recovery.sender import Sender
-from planc_runtime.engine.recovery.stuck_loads import StuckLoads
 from planc_runtime.engine.wiring.evidence import Evidence
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
@@ -52,8 +50,6 @@ def build_recovery(
         commands,
         extension,
         errors,
-        StuckLoads(errors),
-        InterruptedFlows(recorder, oplog, phases, faults, circumstances, sender, retries),
         RestartedNodes(
             topology,
             oplog,
