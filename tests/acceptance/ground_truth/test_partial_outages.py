@@ -63,11 +63,7 @@ def test_only_404s_or_redirects_after_a_restart_do_not_pass(project, expectation
     template = plan("variant", REGISTER, LOAD + "mix read 100%", body)
     found = verdicts(project, template, expectation, "missing_404", "not_found", "redirects")
     # The call has written one key, whose 404s are errors. The outage has no end to measure.
-    assert found == [
-        "passed",
-        "inconclusive" if expectation == RECOVERY else "failed",
-        "inconclusive",
-    ]
+    assert found == ["passed", "inconclusive" if expectation == RECOVERY else "failed", "failed"]
 
 
 def test_redirects_are_served_only_where_a_read_can_succeed(project):

@@ -64,7 +64,7 @@ class Outage:
         """The reply, if a healthy service may give it once a load has used something up."""
         found, status = self.reply.reply_class, self.reply.fields.get("status")
         is_full = found is ReplyClass.SHED or status == _INSUFFICIENT_STORAGE
-        if self.is_referral or not (self.is_refusal or is_full):
+        if self.is_referral or not (self.is_refusal or is_full or found is ReplyClass.REDIRECTED):
             return None
         return Refusal(self.suspect.workload.name, self.suspect.operation, found, status)
 

@@ -42,7 +42,7 @@ from planc_runtime.plan.declarations.entities import Client, Workload
 _MOST_TERMS = 2
 """How often a node may become the leader in a load without faults."""
 _USUAL_SUCCESS = 0.8
-"""The share of successes from which a change that is only declined has stopped working."""
+"""The share of successes from which an operation that is only declined has stopped working."""
 _LAST_MOMENT = 1.0
 """Seconds at the end of a load that count as after the heal, even if a fault lasts until then."""
 
@@ -105,8 +105,12 @@ def is_served(workload: Workload, request: Operation) -> bool:
 
 
 def is_declined(client: Client, operation: str, found: ReplyClass) -> bool:
-    """Return whether a service that works may have refused or redirected a request in this way."""
-    is_turned_down = found in REFUSED or found is ReplyClass.REDIRECTED
+    """Return whether a service that works may have refused or redirected a request in this way.
+
+    A read that is refused so has got its answer, such as that the key is absent.
+    """
+    is_refused = found in REFUSED and not is_read_only(client, operation)
+    is_turned_down = is_refused or found is ReplyClass.REDIRECTED
     return is_turned_down and answer_of(client, operation, found) is Answer.SERVED
 
 
@@ -194,15 +198,18 @@ class LoadEnding:
             yield replace(whole, nodes=nodes, is_of_node=self.has_exempt_nodes)
 
     def _needs_success(self, name: str, requests: Sequence[Operation]) -> bool:
-        """Return whether a change was rarely declined, both before the faults and until it stopped.
+        """Return whether an operation was rarely declined, before the faults and until it stopped.
 
         Conflicts that grow by degrees, as when tickets sell out, are the work of the load.
         """
         client = self.workload.client
-        if is_read_only(client, name) or may_block(client, name):
+        if may_block(client, name):
             return False
-        # A `delete` or a `cas` needs the work of other operations, which only the load sends.
-        if depends_on_state(client, name) and not _ends_declined(self.workload, requests, MOST):
+        # A `delete` or a `cas` needs the work of other operations, and a page may need a session.
+        # Only the load has these.
+        needs_session = is_read_only(client, name) and client.cookies and client.token is None
+        needs_load = depends_on_state(client, name) or needs_session
+        if needs_load and not _ends_declined(self.workload, requests, MOST):
             return False
         decided = [e for e in requests if e.succeeded or is_declined(client, name, e.reply_class)]
         last = max((place for place, each in enumerate(decided) if each.succeeded), default=-1)
@@ -371,7 +378,7 @@ class LoadEnding:
     def finds_nothing(self, suspect: Suspect) -> bool:
         """Return whether an operation has come to end in 404s that absent data may explain."""
         last = suspect.requests[-MOST:]
-        if suspect.needs_success:
+        if suspect.needs_success and not is_read_only(self.workload.client, suspect.operation):
             return False
         if len(last) < FEWEST or any(e.reply_class is not ReplyClass.NOT_FOUND for e in last):
             return False
