@@ -97,7 +97,8 @@ ALLOWED = Exemption(
 )
 RESTARTED = Exemption(
     "later restart",
-    "A later fault restarts a node while the errors last. After 60 s of errors, that fails.",
+    "A later fault restarts a node while the errors last. Outside a hunt, a load is inconclusive "
+    "if they lasted much longer than its last recovery took. After 60 s of errors, it fails.",
     "it still failed when {line} restarted {node}",
     Scope.FAULT,
     _LOADS | {Checked.COMMAND},

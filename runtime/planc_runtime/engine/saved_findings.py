@@ -56,6 +56,8 @@ def _as_hunted(strategy: Strategy) -> Strategy:
         judges_each_test=True,
         keeps_commands_private=True,
         extends_loads=Extension.ALWAYS if extends else Extension.AFTER_FAULT_AT_STEP,
+        # A hunt restarts nodes in the midst of their recovery on purpose.
+        doubts_later_restarts=False,
         quotes_logs=True,
     )
 

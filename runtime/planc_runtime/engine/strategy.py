@@ -101,6 +101,8 @@ class Strategy:
     extends_loads: Extension = Extension.NEVER
     checks_loads_at_end: bool = True
     """False if the interpreter checks them itself after each fault."""
+    doubts_later_restarts: bool = True
+    """Whether an outage that only a later restart seems to have ended prevents a pass."""
     checks_minorities: bool = True
     """Whether a cluster must serve while a minority of it is away at the end of the load."""
     requires_takeover: bool = False

@@ -33,6 +33,7 @@ WITH_WORKER = RUINED.plus(
 """Only a flow may wait for a worker, and the mix has none."""
 EXIT = "at 3s call api.quit() on store.n2"
 SECOND_CRASH = "at 4500ms crash store.n1 for 100ms"
+CRASH_OF_N1 = "at 2s crash store.n1 for 500ms"
 CRASH_OF_N2 = "at 2s crash store.n2 for 500ms"
 FULL_DISK = "at 2s fill disk of store.n1 for 1s"
 FAILED_SYNCS = "at 1s fail fsync of store.{} for 500ms"
@@ -108,7 +109,7 @@ EXAMPLES = {
     ),
     "restarted": Example(
         table.RESTARTED,
-        RUINED.plus(traits="life=2", timeline=SECOND_CRASH),
+        RUINED.plus(traits="until=3", timeline=SECOND_CRASH),
         "recovery of store from an earlier fault was not checked: "
         "it still failed when {line} restarted n1",
         SECOND_CRASH,
@@ -252,6 +253,21 @@ def test_a_healthy_run_prints_no_exemption(project):
 
     assert summary.verdict == "passed", report(case, summary)
     assert not summary.excuses, report(case, summary)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [{}, {"nodes": 2}, {"timeline": CRASH_OF_N1, "after": "restart store.n1"}],
+    ids=["one node", "one of two nodes", "after the load"],
+)
+def test_an_outage_that_only_a_later_restart_cures_is_inconclusive(project, change):
+    twice = RUINED.plus(traits="life=2", timeline="at 7s crash store.n1 for 100ms")
+    case = replace(twice, length="8s", **change)
+
+    summary = case.run(project).summary
+
+    assert summary.verdict == "inconclusive", report(case, summary)
+    assert "had restarted n1, so it may not recover by itself" in summary.because
 
 
 def test_a_later_restart_does_not_excuse_errors_that_outlasted_the_bound(project):

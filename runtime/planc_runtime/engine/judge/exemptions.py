@@ -56,7 +56,8 @@ def exemption(situation: Situation) -> Excuse | None:
         case ProbeReply():
             return _of_reply(situation)
         case LaterRestart(restart=line, nodes=nodes):
-            return None if situation.is_overdue else Excuse(table.RESTARTED, line, nodes)
+            is_suspect = situation.is_overdue or situation.was_cure
+            return None if is_suspect else Excuse(table.RESTARTED, line, nodes)
         case Untestable():
             return Excuse(_OF_FINDINGS[situation.finding], situation.line, situation.names)
 

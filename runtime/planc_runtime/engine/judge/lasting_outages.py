@@ -8,6 +8,7 @@ _AFTER_FAULTS = "requests that worked before the faults work again after them"
 _AFTER_OVERLAPS = "the service works again after requests have overlapped"
 _SEND_EARLIER = "inject the first fault later, or give the operation a larger share of the `mix`"
 _ASK_EARLIER = "give the workload a client for each node, and let it run before the first fault"
+_RESTART_LATER = "leave more time between the two faults, or test the first one alone"
 
 
 def judge_outage(outage: Unserved) -> Verdict:
@@ -19,6 +20,9 @@ def judge_outage(outage: Unserved) -> Verdict:
     elif outage.is_untried:
         result, evidence = Result.INCONCLUSIVE, [_SEND_EARLIER]
         measured += "; it was first sent after a fault, so it may never have worked"
+    elif outage.is_cut_short:
+        result, evidence = Result.INCONCLUSIVE, [_RESTART_LATER]
+        measured += ", so it may not recover by itself"
     if doubt := _doubt(outage):
         result, measured = Result.INCONCLUSIVE, f"{measured}, but {doubt}"
     if outage.bound is not None:

@@ -93,6 +93,8 @@ class LaterRestart:
     nodes: str
     is_overdue: bool = False
     """True if the errors had outlasted the time for a recovery."""
+    was_cure: bool = False
+    """True if they had lasted much longer than the service needed after the restart."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -136,6 +138,8 @@ class Unserved:
     is_untried: bool = False
     is_unasked: bool = False
     """True if it is untried only on its node."""
+    is_cut_short: bool = False
+    """True if a restart has ended it before the time for a recovery was up."""
     is_unsent: bool = False
     """True if the last probe has not reached the service, and the load was not extended."""
     is_silent: bool = False

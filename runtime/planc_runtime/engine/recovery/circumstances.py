@@ -36,8 +36,10 @@ from planc_vocabulary.recovery_exemptions import SYNC_IN_DOUBT, Checked
 lazy from planc_runtime.engine.recovery.probes import Outage
 
 
-def later_restart(fault: ActiveFault, *, is_overdue: bool = False) -> LaterRestart:
-    return LaterRestart(fault.record.line, _names_of(fault), is_overdue)
+def later_restart(
+    fault: ActiveFault, *, is_overdue: bool = False, was_cure: bool = False
+) -> LaterRestart:
+    return LaterRestart(fault.record.line, _names_of(fault), is_overdue, was_cure)
 
 
 def _names_of(fault: ActiveFault) -> str:

@@ -21,6 +21,7 @@ from planc_runtime.engine.record.recovery import (
     IS_REFUSAL,
     SILENT_NODES,
     UNRECOVERED,
+    LaterRestart,
     ProbeReply,
     Situation,
     SuspectOperation,
@@ -36,6 +37,7 @@ from planc_runtime.engine.recovery.probes import Outage, Probes
 from planc_runtime.engine.recovery.suspects import (
     LoadEnding,
     Suspect,
+    UnfinishedOutage,
     is_declined,
     is_served,
     requests_by_operation,
@@ -59,6 +61,8 @@ lazy from planc_runtime.engine.recovery.declared_bound import outages_beyond
 _Finding = tuple[Suspect, Unserved]
 _MOST_SHARED = 0.75
 """The part of the patience that earlier waits can use up. They have sent other requests."""
+_SLACK = 3.0
+"""Seconds by which two recoveries of a healthy service may differ, as with a second election."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -442,33 +446,58 @@ class LastingErrors:
         """Return an outage that a later restart has ended. Such a restart is no recovery."""
         if self.circumstances.minority:
             return None
-        retries, workload, exempt = self.probes.retries, ending.workload, []
-        for suspect in (each for each in ending.operations() if each.has_worked):
-            is_allowed = self.circumstances.of_allowances(workload, suspect.operation).line
-            if is_allowed or exemption(self._situation_of(suspect, ending, others_work=True)):
+        workload, exempt, found = ending.workload, list[LaterRestart](), list[_Finding]()
+        for suspect, outage in self._unfinished(ending):
+            if exemption(restart := self._restart_of(outage, suspect, ending)):
+                exempt.append(restart)
                 continue
-            for outage in unfinished_outages(suspect, ending.healing):
-                healed, last = outage.healed_at, outage.last
-                patience = Patience(retries.overload, healed, retries.default.seconds)
-                restart = later_restart(outage.restart, is_overdue=patience.is_over(last.invoked))
-                if exemption(restart):
-                    exempt.append(restart)
-                    continue
-                measured = (
-                    f"{last.invoked - healed:.0f} s after a fault, "
-                    f"`{suspect.operation}` still ended with {last.error}; it worked "
-                    f"again only after {restart.restart} had restarted {restart.nodes}"
-                )
-                delay = retries.overload.explain_delay(healed)
-                return suspect, Unserved(
-                    measured,
-                    self._advice([suspect]),
-                    is_silent=not outage.has_errors,
-                    host_delay=delay,
-                )
-        for restart in exempt[:1]:
-            self._leave_out(workload, restart, f"{workload.on.name} from an earlier fault")
-        return None
+            healed, last = outage.healed_at, outage.last
+            measured = (
+                f"{last.invoked - healed:.0f} s after a fault, "
+                f"`{suspect.operation}` still ended with {last.error}; it worked "
+                f"again only after {restart.restart} had restarted {restart.nodes}"
+            )
+            seen = Unserved(
+                measured,
+                self._advice([suspect]),
+                is_cut_short=not restart.is_overdue,
+                is_silent=not outage.has_errors,
+                host_delay=self.probes.retries.overload.explain_delay(healed),
+            )
+            found.append((suspect, seen))
+        if exempt and not found:
+            self._leave_out(workload, exempt[0], f"{workload.on.name} from an earlier fault")
+        return min(found, key=lambda each: each[1].is_cut_short, default=None)
+
+    def _unfinished(self, ending: LoadEnding) -> Iterator[tuple[Suspect, UnfinishedOutage]]:
+        if not any(ending.healing.later_restarts()):
+            return
+        for whole in (each for each in ending.operations() if each.has_worked):
+            is_allowed = self.circumstances.of_allowances(ending.workload, whole.operation).line
+            for suspect in () if is_allowed else (whole, *ending.by_node(whole)):
+                if not exemption(self._situation_of(suspect, ending, others_work=True)):
+                    yield from ((suspect, e) for e in unfinished_outages(suspect, ending.healing))
+
+    def _restart_of(
+        self, outage: UnfinishedOutage, suspect: Suspect, ending: LoadEnding
+    ) -> LaterRestart:
+        retries, healed = self.probes.retries, ending.healing.healed_at
+        patience = Patience(retries.overload, outage.healed_at, retries.default.seconds)
+        nodes = suspect.nodes if suspect.peers else ending.nodes
+        served = (
+            o.completed
+            for o in self.oplog.history
+            if o.f == suspect.operation and o.cluster == ending.workload.on.name
+            if o.completed and o.invoked >= healed and _is_at(o.node, nodes)
+            if is_served(ending.workload, o)
+        )
+        recovery = min(served, default=retries.now()) - healed
+        is_longer = replace(patience, seconds=2 * recovery + _SLACK).is_over(outage.last.invoked)
+        return later_restart(
+            outage.restart,
+            is_overdue=patience.is_over(outage.last.invoked),
+            was_cure=is_longer and self.circumstances.config.strategy.doubts_later_restarts,
+        )
 
     def _advice(self, broken: Sequence[Suspect]) -> tuple[str, ...]:
         if self.circumstances.extends_loads or self.circumstances.config.strategy.quotes_logs:

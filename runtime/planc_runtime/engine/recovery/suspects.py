@@ -439,6 +439,8 @@ def unfinished_outages(suspect: Suspect, healing: Healing) -> Iterator[Unfinishe
     """Yield each restart before which the last requests since the heal got no service."""
     requests = suspect.requests
     for healed, restart in healing.later_restarts():
+        if suspect.peers and all(e.machine != suspect.nodes[0].machine for e in restart.nodes):
+            continue
         start = restart.record.start
         first, end = (bisect_left(requests, e, key=lambda o: o.invoked) for e in (healed, start))
         ended = [o for o in requests[first:end] if o.completed is not None and o.completed < start]

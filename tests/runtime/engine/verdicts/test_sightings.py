@@ -60,6 +60,7 @@ def judged_from_file(entry, folder):
         (replace(OUTAGE, host_delay="the host was busy", is_silent=True), ["inconclusive"]),
         (replace(OUTAGE, is_silent=True), ["failed"]),
         (replace(OUTAGE, is_untried=True), ["inconclusive"]),
+        (replace(OUTAGE, is_cut_short=True), ["inconclusive"]),
         (replace(OUTAGE, is_unsent=True), ["inconclusive"]),
         (replace(OUTAGE, bound=("a.plan:9", 2.0)), ["failed"]),
         (replace(OUTAGE, bound=("a.plan:9", 2.0), is_stress_run=True), ["inconclusive"]),
@@ -94,6 +95,7 @@ def test_the_result_of_a_sighting(sighting, results, tmp_path):
         (AllowedOutage(Checked.LOAD), []),
         (LaterRestart("a.plan:5", "n1"), ["later restart"]),
         (LaterRestart("a.plan:5", "n1", is_overdue=True), []),
+        (LaterRestart("a.plan:5", "n1", was_cure=True), []),
         (Untestable("results expire"), ["results expire"]),
     ],
 )
