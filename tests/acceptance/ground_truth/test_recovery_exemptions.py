@@ -149,6 +149,9 @@ EXAMPLES = {
         {
             "it worked before": QUEUE.plus(traits="breaks=enqueue error=429"),
             "a server error": QUEUE.plus(traits="breaks=enqueue"),
+            "conflicts and a stray error before": QUEUE.plus(
+                traits="breaks=enqueue conflicts=2 noise=every:30"
+            ),
             "all operations": QUEUE.plus(traits="breaks=all"),
             "another operation": replace(
                 QUEUE, traits="breaks=enqueue,write", mix="read 40%, write 30%, enqueue 30%"

@@ -239,7 +239,10 @@ class LoadEnding:
             # Its timeouts are no errors, and an empty queue need not have been usual.
             is_known = Answer.ERROR in self._answers_before(suspect.requests)
             return is_known and not self.has_stopped(suspect)
-        return bool(suspect.tolerance.errors) and not self.has_mostly_worked(suspect)
+        # A conflict is no error, and one stray error is no way to refuse.
+        last = self._answers_before(suspect.requests)[-MOST:]
+        is_served_mostly = last and last.count(Answer.SERVED) >= _USUAL_SUCCESS * len(last)
+        return bool(suspect.tolerance.errors) and not is_served_mostly
 
     def may_be_waiting(self, suspect: Suspect) -> bool:
         """Return whether an empty queue or a held lock explains how a suspect's requests end."""

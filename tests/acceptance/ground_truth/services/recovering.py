@@ -7,6 +7,7 @@ moment   when it works nevertheless: `requests:N`, `seconds:FROM:TO` or `every:N
 flaps    the seconds for which the port is open and then closed after a restart, as `OPEN:CLOSED`
 error    a status, a Redis error, a gRPC code, `lost` or `hang`; `read_error` is that of `read`
 noise    errors with or without a fault: `random:PERCENT` or `every:N`
+conflicts  the N for which every Nth `enqueue` gets 409
 race     the number of requests after which three overlapping ones have the effect of a restart
 quota    the number of writes that has that effect
 key_quota  the number of writes to a key after which it gets the error
@@ -40,7 +41,7 @@ class Recovering(Service):
         lives.write_text("x" * self.life)
         is_hit = self.life > 1 and int(self.traits.get("life", self.life)) == self.life
         self.hit_at = time.monotonic() if is_hit else None
-        self.affected = self.in_flight = self.writes = 0
+        self.affected = self.in_flight = self.writes = self.enqueues = 0
         self.data = dict(self.recorded())
         self.first_key = next(iter(self.data), None)
         self.tokens, self.refilled = 1.0, time.monotonic()
@@ -212,7 +213,8 @@ class Recovering(Service):
         return None
 
     async def on_enqueue(self, _, value):
-        return None
+        self.enqueues += 1
+        return None if self.enqueues % float(self.traits.get("conflicts", "inf")) else Status(409)
 
     async def on_dequeue(self, _):
         return None
