@@ -172,7 +172,8 @@ NO_LOAD = Exemption(
 )
 NO_SESSION = Exemption(
     "no session",
-    "A repeated request gets 401 or 403, and may lack the session of the load's client.",
+    "A repeated request gets 401 or 403, and may lack the session of the load's client. If the "
+    "load itself ends with errors, that is inconclusive.",
     "planc lacks the session of the load's client",
     Scope.OPERATION,
     _LOADS | {Checked.FLOW},

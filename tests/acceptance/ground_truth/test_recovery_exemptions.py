@@ -31,6 +31,7 @@ WITH_WORKER = RUINED.plus(
     client="reread(k) flow {\n call read(k)\n }",
 )
 """Only a flow may wait for a worker, and the mix has none."""
+LOGGED_OUT = UNWRITABLE.plus(traits="error=401", client="cookies")
 EXIT = "at 3s call api.quit() on store.n2"
 SECOND_CRASH = "at 4500ms crash store.n1 for 100ms"
 CRASH_OF_N1 = "at 2s crash store.n1 for 500ms"
@@ -187,7 +188,7 @@ EXAMPLES = {
     ),
     "no session": Example(
         table.NO_SESSION,
-        RUINED.plus(traits="error=401", client="cookies"),
+        replace(LOGGED_OUT, timeline="", after="restart store.n1"),
         "on store was not checked: planc lacks the session of the load's client",
         "",
         {
@@ -271,6 +272,13 @@ def test_an_outage_that_only_a_later_restart_cures_is_inconclusive(project, chan
 
     assert summary.verdict == "inconclusive", report(case, summary)
     assert "had restarted n1, so it may not recover by itself" in summary.because
+
+
+def test_a_load_that_stays_logged_out_is_inconclusive(project):
+    summary = LOGGED_OUT.run(project).summary
+
+    assert summary.verdict == "inconclusive", report(LOGGED_OUT, summary)
+    assert "whether a new login would help" in summary.because
 
 
 def test_a_later_restart_does_not_excuse_errors_that_outlasted_the_bound(project):

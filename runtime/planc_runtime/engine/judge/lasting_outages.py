@@ -8,6 +8,7 @@ _AFTER_FAULTS = "requests that worked before the faults work again after them"
 _AFTER_OVERLAPS = "the service works again after requests have overlapped"
 _SEND_EARLIER = "inject the first fault later, or give the operation a larger share of the `mix`"
 _ASK_EARLIER = "give the workload a client for each node, and let it run before the first fault"
+_LOG_IN = "let planc log in, with a line such as `auth call account.log_in()` in the client"
 _RESTART_LATER = "leave more time between the two faults, or test the first one alone"
 
 
@@ -23,6 +24,9 @@ def judge_outage(outage: Unserved) -> Verdict:
     elif outage.is_cut_short:
         result, evidence = Result.INCONCLUSIVE, [_RESTART_LATER]
         measured += ", so it may not recover by itself"
+    elif outage.may_lack_session:
+        result, evidence = Result.INCONCLUSIVE, [_LOG_IN, *evidence]
+        measured += "; planc has no session, so it cannot tell whether a new login would help"
     if doubt := _doubt(outage):
         result, measured = Result.INCONCLUSIVE, f"{measured}, but {doubt}"
     if outage.bound is not None:

@@ -428,15 +428,23 @@ class LastingErrors:
             # The declared run may send it earlier than the clumps of a stress run.
             self.recorder.notes.is_partial |= is_untried
             advice = self._advice([each.suspect for each in outages])
-            seen = Unserved(measured, advice, is_untried=is_untried, is_unasked=suspect.is_unasked)
+            seen = Unserved(
+                measured,
+                advice,
+                is_untried=is_untried,
+                is_unasked=suspect.is_unasked,
+                may_lack_session=outage.may_lack_session,
+            )
             return suspect, self.with_replies(seen, outage, outages, since)
         return None
 
     def _reply_of(self, outage: Outage, ending: LoadEnding) -> ProbeReply:
         # A node that the last heal has started reports its new role only later.
         in_new_role = outage.node.display_name if ending.has_new_role(outage.suspect) else ""
+        reply = self.circumstances.of_outage(outage)
         return replace(
-            self.circumstances.of_outage(outage),
+            reply,
+            may_lack_session=reply.may_lack_session and not ending.is_locked_out(outage.suspect),
             is_untried=ending.is_untried(outage.suspect),
             is_due_to_state=outage.is_due_to_state,
             deposed=self._deposed(ending) or in_new_role,
