@@ -61,11 +61,6 @@ def all_children(parent: int) -> set[int]:
     return {process.pid for process in _all() if process.parent == parent}
 
 
-def page_faults_of_children(pid: int) -> int:
-    """Return a count that grows whenever a process has waited for a child."""
-    return int(stat_fields(pid)[8])
-
-
 def is_gone(pid: int, started: int | None = None) -> bool:
     """Return whether a process has exited. With `started`, a reused pid is recognized too."""
     process = read(pid)

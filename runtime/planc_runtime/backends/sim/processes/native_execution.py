@@ -10,6 +10,7 @@ import threading
 from typing import ClassVar
 
 from planc_host.platform_support import ON_LOCAL
+from planc_host.system_calls.resources import stat_fields
 from planc_runtime.backends.sim.processes.current_process import outside_simulation
 from planc_runtime.errors import NotSupported
 lazy from planc_runtime.linux.process import procfs
@@ -34,7 +35,7 @@ class NativeExecution:
         self._has_lists = os.path.exists(f"{_THREADS}/{threading.get_native_id()}")
         if self._has_lists:
             self._threads, self._children = _threads(), _children()
-            self._faults = procfs.page_faults_of_children(os.getpid())
+            self._faults = _page_faults_of_children()
 
     def refusal(self) -> NotSupported | None:
         """Return the reason to refuse the run, if C code has started anything."""
@@ -48,9 +49,14 @@ class NativeExecution:
         if _children() - self._children - StartedByPython.processes:
             return "process"
         # A daemon is nobody's child, but this process has waited for the one that started it.
-        has_waited = procfs.page_faults_of_children(os.getpid()) != self._faults
+        has_waited = _page_faults_of_children() != self._faults
         is_explained = self._children or StartedByPython.processes
         return "process" if has_waited and not is_explained else None
+
+
+def _page_faults_of_children() -> int:
+    """Return a count that grows whenever this process has waited for a child."""
+    return int(stat_fields("self")[8])
 
 
 def _threads() -> set[int]:
