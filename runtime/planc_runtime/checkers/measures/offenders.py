@@ -73,8 +73,14 @@ def with_errors(verdict: Verdict, offenders: Sequence[Operation], samples: Sampl
 def _of_offender(sample: Exchange, offenders: Sequence[Operation], samples: Samples) -> Exchange:
     """A sample has the run's first request with its error, which a window may not include."""
     at = sample.first or 0.0
-    if any(abs((each.completed or inf) - at) < _SAME_TIME for each in offenders):
+
+    def is_alike(offender: Operation) -> bool:
+        return any(each.response == sample.response for each in samples([offender]))
+
+    # A busy host can delay the end of an operation after its error has been sampled.
+    during = (e for e in offenders if e.invoked <= at < (e.completed or -inf) + _SAME_TIME)
+    if any(map(is_alike, during)):
         return sample
-    alike = (e for e in offenders if any(x.response == sample.response for x in samples([e])))
+    alike = filter(is_alike, offenders)
     own = next(alike, offenders[0])
     return replace(sample, request=call_text(own), node=own.display_node or "")
