@@ -384,8 +384,10 @@ def test_a_line_that_a_node_logged_leads_to_its_time_in_every_view(page: Any, fo
     )
     assert plot.locator(".pin").is_visible()
     sync_api.expect(logs.locator(".current.on .text")).to_have_text(text)
+    before = page.locator(".message.before .at").last.text_content()
     after = page.locator(".message:not(.before) .at").first.text_content()
-    assert float(after) == pytest.approx(float(at), abs=0.01)
+    # The log's time is rounded to milliseconds.
+    assert round(float(before), 3) <= float(at) <= round(float(after), 3)
 
     logs.locator(".current").click()
     page.keyboard.press("Escape")

@@ -20,7 +20,7 @@ SECONDS = 300
 PATH = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
 """The search path for a page's commands. This environment comes first, even if not activated."""
 
-_IF_LONG = "running "
+_IF_LONG = re.compile(r"^(?:running .*\n|failing .*\n(?: .*\n)*)", re.MULTILINE)
 """The lines that only a long run prints, which depends on the host."""
 _DIGITS = re.compile(r"\d+(?:\.\d+)?")
 _TIME = re.compile(r"\b\d+(?:\.\d+)?\s?(?:us|ms|s|min)\b")
@@ -65,7 +65,7 @@ class PageRunner:
         )
         what = f"{block.place}: $ {command}\n{done.stdout}"
         assert done.returncode == int(block.remarks.get("status", "0")), what
-        printed = [line for line in done.stdout.splitlines() if not line.startswith(_IF_LONG)]
+        printed = _IF_LONG.sub("", done.stdout).splitlines()
         if block.remarks.get("digits") == "any":
             shown, printed = ([_DIGITS.sub("0", line) for line in x] for x in (shown, printed))
         assert not shown or alike(shown, printed), what
