@@ -96,7 +96,8 @@ class OperationObserver(Protocol):
     def on_data(self, data: bytes) -> bool:
         """Handle a raw response if the sender's `value` can parse it, and return whether it could.
 
-        After that, the connection is `idle` or already carries the next request.
+        After that, the connection has the time `answered`, and is `idle` or already carries the
+        next request.
         """
 
     def ended(self, reply: Reply) -> None:
@@ -110,6 +111,7 @@ class ReusableConnection(Protocol):
     """A connection on which the fast path sends the next request as soon as a response arrives."""
 
     idle: bool
+    answered: float
     on_result: Callable[[Any], None] | None
     until: float
     write: Callable[[bytes], None]

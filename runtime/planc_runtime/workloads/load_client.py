@@ -305,7 +305,7 @@ class Client:
                 return False
             connection = sender.connection
             ending = ok_completions[sender.node, data[sender.code_at]]
-            now = clock()
+            connection.answered = now = clock()
             if (
                 now >= scheduler.until
                 or now >= self._attend_at

@@ -131,7 +131,7 @@ class _FlowRunner:
             value = sender.value(data, sender.args)
         except Exception:
             return False
-        sender.connection.idle = True
+        sender.connection.idle, sender.connection.answered = True, self._clock()
         code = data[sender.code_at]
         self.ended(Reply(Outcome.OK, value, None, sender.node, {"code": int(code)} if code else {}))
         return True

@@ -74,7 +74,8 @@ class Sender:
         connection, route = self.connection, self._route
         if (
             connection is None
-            or not connection.is_usable()
+            or not connection.idle
+            or (now >= connection.answered + connection.max_idle and not connection.is_usable())
             or self._at != route.at
             or not self.sticky
         ):

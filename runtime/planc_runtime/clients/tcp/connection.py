@@ -70,12 +70,17 @@ class TcpConnection(asyncio.Protocol):
         self._timer: asyncio.TimerHandle | None = None
         self.clock: Callable[[], float] = self._loop.time
         """The clock of the deadlines that are passed to `begin`."""
-        self._max_idle = max_idle
+        self.max_idle = max_idle
+        self.answered = -inf
+        """The time of the last response that the fast path has taken, which sets it by `clock`."""
         self._expiry = inf
+        """The end of the idle time after any other response, by the event loop's clock."""
 
     def is_usable(self) -> bool:
         """Return whether the connection is idle, and its server is not about to close it."""
-        return self.idle and self._loop.time() < self._expiry
+        return self.idle and (
+            self._loop.time() < self._expiry or self.clock() < self.answered + self.max_idle
+        )
 
     def begin(
         self,
@@ -168,11 +173,13 @@ class TcpConnection(asyncio.Protocol):
         self.idle = True
 
     def data_received(self, data: bytes) -> None:
-        self._expiry = self._loop.time() + self._max_idle
         if (fast_handler := self._fast_handler) is not None and not self.idle:
+            # The handler reads a clock anyway, and a second reading would slow each request.
+            self._expiry = -inf
             if fast_handler(data):
                 return
             self._fast_handler = None
+        self._expiry = self._loop.time() + self.max_idle
         on_result = self.on_result
         if self.idle or on_result is None:
             # Unsolicited data must not be mistaken for the response to the next request.
