@@ -29,6 +29,7 @@ from planc_runtime.engine.record.entries import HostDelays
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.history.operation_kinds import REFUSED_BY_ALL
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.interfaces.reply_class import OUT_OF_TIME
@@ -139,10 +140,11 @@ class _WithoutStarvedErrors(OverloadCorrection):
         self._starved = Intervals.union((start, end + AFTERMATH) for start, end in starved)
 
     def history(self, history: History) -> History:
-        return History([_served(each) if self._is_starved(each) else each for each in history])
+        return History([_served_at_once(o) if self._is_starved(o) else o for o in history])
 
     def _is_starved(self, operation: Operation) -> bool:
-        if operation.served or operation.completed is None:
+        is_served = operation.served and REFUSED_BY_ALL not in operation.extra
+        if is_served or operation.completed is None:
             return False
         return self._starved.touches(operation.intended, operation.completed)
 
@@ -174,6 +176,11 @@ class _WithoutSlowness(_LostTimeCorrection):
 
 def _served(operation: Operation) -> Operation:
     return replace(operation, outcome=Outcome.OK, error=None, error_class=None)
+
+
+def _served_at_once(operation: Operation) -> Operation:
+    extra = {key: value for key, value in operation.extra.items() if key != REFUSED_BY_ALL}
+    return replace(_served(operation), extra=extra)
 
 
 def _thinned(start: float, end: float) -> Iterator[tuple[float, float]]:
