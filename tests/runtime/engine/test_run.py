@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 import sys
+from collections import Counter
 from pathlib import Path
 from typing import Any
 
@@ -62,7 +63,9 @@ def test_the_folder_has_all_files_of_the_run(play: Any, project: Any) -> None:
     history = [json.loads(line) for line in (project.folder / "history.jsonl").open()]
     assert sum(row["workload"] == "load" for row in history) == 400
     keys = {row["args"][0] for row in history if row["f"] == "write" and row["workload"]}
-    assert sorted(row["args"][0] for row in history if row["f"] == "final_read") == sorted(keys)
+    final_reads = Counter(row["args"][0] for row in history if row["f"] == "final_read")
+    # The property reads the keys that nobody has read since the faults, before all are read back.
+    assert (final_reads.keys(), max(final_reads.values())) == (keys, 2)
     assert "n1 serves" in (project.folder / "logs" / "n1.log").read_text()
     assert not (project.folder / "data").exists()
 
