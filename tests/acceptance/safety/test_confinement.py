@@ -32,10 +32,11 @@ service site {{
   ready   tcp on http within 60s
 }}
 """
+# An unread response ends in a reset, which leaves no trace in the table of sockets.
 SUITE = """
 import os, subprocess, urllib.request
 try:
-    urllib.request.urlopen(os.environ["PLANC_URL"])
+    urllib.request.urlopen(os.environ["PLANC_URL"]).read()
 except OSError:
     subprocess.run(["sh", "write.sh"])
     raise
@@ -45,7 +46,7 @@ with open("results.txt", "a") as results:
 REPORTING_SUITE = """
 import os, urllib.request
 try:
-    outcome = urllib.request.urlopen(os.environ["PLANC_URL"]) and ""
+    outcome = urllib.request.urlopen(os.environ["PLANC_URL"]).read() and ""
 except OSError:
     outcome = "<failure/>"
 with open("found.xml", "w") as report:
