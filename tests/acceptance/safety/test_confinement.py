@@ -32,7 +32,8 @@ service site {{
   ready   tcp on http within 60s
 }}
 """
-# An unread response ends in a reset, which leaves no trace in the table of sockets.
+# The suites read their responses. Otherwise they would close with a TCP reset, and without
+# namespaces planc could miss so short a connection.
 SUITE = """
 import os, subprocess, urllib.request
 try:
