@@ -61,7 +61,7 @@ class SimWorld(FaultMixin, WatchedWorld):
         self.real_sockets = native_sockets.real_sockets()
         """The sockets of this interpreter that existed before the run."""
         native_sockets.take_address_error()
-        self._native_execution = NativeExecution()
+        loop.native_execution = NativeExecution()
         loop.kernel = self._process("kernel", Host("kernel", "10.77.255.254", 0.0))
         loop.controller = self._host_process(CONTROLLER, "10.77.255.1")
         loop.processes = [loop.controller]
@@ -87,7 +87,7 @@ class SimWorld(FaultMixin, WatchedWorld):
             return
         if native_sockets.real_sockets() - self.real_sockets:
             self.loop.refused.append(native_sockets.refusal(node))
-        elif refusal := self._native_execution.refusal():
+        elif refusal := self.loop.native_execution.refusal():
             self.loop.refused.append(refusal)
 
     def messages(self, focus: Sequence[Collection[float]] = ()) -> Iterator[Mapping[str, Any]]:
@@ -194,6 +194,7 @@ class SimWorld(FaultMixin, WatchedWorld):
                 incarnation.dispose_leftovers()
         finally:
             sys.unraisablehook = before
+            self.loop.native_execution.close()
 
     # The following methods are used by SimNode.
 

@@ -1,5 +1,6 @@
 """A run is refused if C code starts a thread or a process, and never for what Python starts."""
 
+import asyncio
 import os
 import subprocess
 import sys
@@ -20,7 +21,8 @@ PROGRAM = """
     ffi = cffi.FFI()
     ffi.cdef('''
         int pthread_create(unsigned long *, void *, void *, void *);
-        int pthread_detach(unsigned long);
+        int pthread_cancel(unsigned long);
+        int pthread_join(unsigned long, void **);
         int system(const char *);
         int usleep(unsigned);
     ''')
@@ -29,7 +31,13 @@ PROGRAM = """
     def native_thread():
         thread = ffi.new("unsigned long *")
         libc.pthread_create(thread, ffi.NULL, libc.usleep, ffi.cast("void *", 600_000_000))
-        libc.pthread_detach(thread[0])
+        return thread[0]
+
+    async def brief_thread():
+        thread = native_thread()
+        await asyncio.sleep(0.001)
+        libc.pthread_cancel(thread)
+        libc.pthread_join(thread, ffi.NULL)
 
     async def main(node):
         {start}
@@ -41,6 +49,7 @@ def refusals(stage, start, *, own=lambda: None, crashes=True):
     async def scenario():
         await stage.start("n1", PROGRAM.format(start=start))
         own()
+        await asyncio.sleep(1)
         if crashes:
             await stage.node("n1").kill()
         return [f"{each.message} {each.help}" for each in stage.world.refused]
@@ -50,7 +59,12 @@ def refusals(stage, start, *, own=lambda: None, crashes=True):
 
 @pytest.mark.parametrize("crashes", [True, False])
 @pytest.mark.parametrize(
-    ("start", "what"), [("native_thread()", "thread"), ("libc.system(b'true &')", "process")]
+    ("start", "what"),
+    [
+        ("native_thread()", "thread"),
+        ("await brief_thread()", "thread"),
+        ("libc.system(b'true &')", "process"),
+    ],
 )
 def test_what_c_code_starts_is_refused(stage, start, what, crashes):
     def in_fork():

@@ -4,19 +4,33 @@ They would read the host's clock and survive a crash. No patch sees their start,
 lists are compared with what Python has started. Only Linux has these lists.
 """
 
+import ctypes
 import os
 import sys
 import threading
+from collections.abc import Callable
+from functools import partial
 from typing import ClassVar
 
 from planc_host.platform_support import ON_LOCAL
 from planc_host.system_calls.resources import stat_fields
 from planc_runtime.backends.sim.processes.current_process import outside_simulation
+from planc_runtime.backends.sim.storage.real_filesystem import real
 from planc_runtime.errors import NotSupported
 lazy from planc_runtime.linux.process import procfs
 
 HELP = f"run the plan with {ON_LOCAL}, where nodes are real processes"
 _THREADS = "/proc/self/task"
+_EMPTY_PATH, _LINKS = 0x1000, 0x4
+"""AT_EMPTY_PATH and STATX_NLINK."""
+
+
+class _Statx(ctypes.Structure):
+    _fields_ = (
+        ("before", ctypes.c_uint64 * 2),
+        ("links", ctypes.c_uint32),
+        ("after", ctypes.c_uint32 * 59),
+    )
 
 
 class StartedByPython:
@@ -32,16 +46,39 @@ class NativeExecution:
     def __init__(self) -> None:
         StartedByPython.threads.clear()
         StartedByPython.processes.clear()
+        self._found: str | None = None
         self._has_lists = os.path.exists(f"{_THREADS}/{threading.get_native_id()}")
+        self.status = _Statx()
+        """That of the folder of the threads, which has a link for each."""
+        self.read_status: Callable[[], int] = int
+        """Refreshes `status`. On a host without lists, it does nothing."""
+        self.links = 0
+        """The links of that folder at the last look."""
         if self._has_lists:
             self._threads, self._children = _threads(), _children()
             self._faults = _page_faults_of_children()
+            self._descriptor = real.open(_THREADS, os.O_RDONLY)
+            # `os.fstat` would release the GIL, and so attract all samples of the watchdog.
+            if statx := getattr(ctypes.PyDLL(None), "statx", None):
+                arguments = self._descriptor, b"", _EMPTY_PATH, _LINKS, ctypes.byref(self.status)
+                self.read_status = partial(statx, *arguments)
+
+    def look(self) -> None:
+        """Remember what C code has started, because it may end before the run does."""
+        if self._has_lists:
+            self.links = self.status.links
+            self._found = self._found or outside_simulation(self._started)
 
     def refusal(self) -> NotSupported | None:
         """Return the reason to refuse the run, if C code has started anything."""
-        if self._has_lists and (what := outside_simulation(self._started)):
-            return NotSupported("sim", f"run a {what} that C code has started", help=HELP)
-        return None
+        self.look()
+        if self._found is None:
+            return None
+        return NotSupported("sim", f"run a {self._found} that C code has started", help=HELP)
+
+    def close(self) -> None:
+        if self._has_lists:
+            real.close(self._descriptor)
 
     def _started(self) -> str | None:
         if _threads() - self._threads - StartedByPython.threads:

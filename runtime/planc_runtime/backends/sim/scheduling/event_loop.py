@@ -20,6 +20,7 @@ from planc_runtime.backends.sim.halt_errors import (
 )
 from planc_runtime.backends.sim.processes.current_process import PROCESS
 from planc_runtime.backends.sim.processes.module_isolation import ModuleSwitch
+from planc_runtime.backends.sim.processes.native_execution import NativeExecution
 from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.scheduling import failed_task_detection
 from planc_runtime.backends.sim.scheduling.callbacks import Callback
@@ -57,6 +58,7 @@ class SimLoop(
     kernel: Process
     controller: Process
     network: Network
+    native_execution: NativeExecution
     project: str | None = None
     """The root of the project, as the nodes see it."""
     user_code_timer: UserCodeTimer | None = None
@@ -101,6 +103,7 @@ class SimLoop(
         # The identity stays that of the previous callback, so the loop's own work sets another.
         running, controller, previous = vars(PROCESS), self.controller, None
         due, timers, kernel, modules = self._due, self._timers, self.kernel, self.modules
+        native = self.native_execution
         spins, until_sample = 0, STRIDE
         while not self._stopping:
             if due:
@@ -117,6 +120,10 @@ class SimLoop(
                 if self._sequence > self._next_collection:
                     controller.run(self._collect)
                 if handle.due > self.now:
+                    # A thread of C code that has ended by now was no more than a call.
+                    native.read_status()
+                    if native.status.links != native.links:
+                        native.look()
                     self.now = handle.due
                     spins = 0
                     if self.now >= self._next_scan:
