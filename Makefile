@@ -58,9 +58,9 @@ test-slow: SELECTION := -m "$(SLOW)"
 test test-slow test-all: bytecode
 	$(BIN)/python -m $(PYTEST) $(SELECTION)
 
-# Records what each test costs, for `make test` and the shards. It first runs the tests that have not passed with these files.
+# Records what each test costs, for `make test`, the quarters and the shards. It first runs the tests that have not passed with these files.
 durations:
-	.ci/run --resume deterministic realtime serial quiet
+	.ci/run --whole --resume deterministic realtime serial quiet
 	PYTHONPATH=tests $(BIN)/python -c 'from support.selection.durations import record; record()'
 
 # The sources and pytest's plug-ins are compiled once, and not by each process that a test starts.

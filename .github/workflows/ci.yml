@@ -1,4 +1,4 @@
-# Runs .ci/run in shards. It installs packages of Debian 12, and creates namespaces and containers.
+# Runs all of .ci/run in shards. It installs packages of Debian 12, and creates namespaces and containers.
 name: ci
 on:
   push:
@@ -37,4 +37,4 @@ jobs:
       - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+      - run: .ci/run --whole --shard ${{ matrix.shard }}/${{ strategy.job-total }}

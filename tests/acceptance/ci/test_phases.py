@@ -76,6 +76,13 @@ def test_each_test_is_in_one_phase(tmp_path: Path, selected) -> None:
     }
 
 
+@pytest.mark.parametrize(("arguments", "divided"), [((), len(Phase)), (("--whole",), 0)])
+def test_slow_files_are_divided_by_default(tmp_path: Path, arguments, divided: int) -> None:
+    _, calls = run_ci(tmp_path, "nothing", *arguments)
+
+    assert sum("--quarter" in call for call in calls) == divided
+
+
 def test_a_quiet_test_that_its_phase_would_miss_is_an_error(tmp_path: Path, session) -> None:
     (tmp_path / "test_a.py").write_text(TESTS.replace("mark.quiet", "getattr(mark, 'quiet')"))
 

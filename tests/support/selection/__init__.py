@@ -2,9 +2,19 @@
 
 import pytest
 
-from support.selection import changes, fast_selection, journal, phases, rotation, sampling, shards
+from support.selection import (
+    changes,
+    fast_selection,
+    journal,
+    phases,
+    quarters,
+    rotation,
+    sampling,
+    shards,
+)
 
 
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
-    for plugin in (sampling, rotation, phases, shards, changes, fast_selection, journal):
+    # pytest calls the later plug-ins first, so `quarters` divides the tests of one phase.
+    for plugin in (sampling, rotation, quarters, phases, shards, changes, fast_selection, journal):
         pluginmanager.register(plugin)
