@@ -32,7 +32,7 @@ _CLOCKS = dict.fromkeys(
         "gets the change within a quarter of a second",
     ),
 )
-_NOT_INTERCEPTED = "a write with O_SYNC makes the fault indeterminate; io_uring is not affected"
+_NOT_INTERCEPTED = "a write with O_SYNC makes the fault indeterminate; io_uring is refused"
 _SYNCS = {
     "slow_disk": exact("sync calls are intercepted with seccomp", _NOT_INTERCEPTED),
     "fail_fsync": exact(

@@ -6,19 +6,14 @@ planc can fake neither, so such a write makes the fault indeterminate.
 
 import contextlib
 import os
-import struct
 from collections import Counter
-from collections.abc import Iterator
 
 from planc_runtime.backend_support.disk_errors import DiskErrors
 from planc_runtime.linux.syscalls.caller_state import Caller
+from planc_runtime.linux.syscalls.submitted_requests import submitted_requests
 
 WAYS = {"submitted": "`io_submit`", "mapped": "a file that is mapped into memory"}
 """The name of each counter, and what its writes go through."""
-_REQUEST = struct.Struct("=16xH2xIQQq")
-"""The opcode, descriptor, buffer, length and offset in a struct iocb."""
-_WRITE, _WRITE_VECTORS = 1, 8
-_MOST_REQUESTS = 65_536
 _BLOCK = 512
 
 
@@ -40,11 +35,12 @@ class BypassingWrites:
         """Count the requests of an `io_submit` that a full disk would refuse. Raises OSError."""
         if not self._errors.affects_writes:
             return
-        for descriptor, offset, length in _submitted_writes(caller, arguments):
-            if caller.target(descriptor).startswith(self._prefixes):
+        for request in submitted_requests(caller, arguments):
+            descriptor = request.descriptor
+            if request.writes and caller.target(descriptor).startswith(self._prefixes):
                 size = caller.stat(descriptor).st_size
-                start = size if caller.cursor(descriptor).appends else offset
-                self._counts["submitted"] += start + length > size
+                start = size if caller.cursor(descriptor).appends else request.offset
+                self._counts["submitted"] += start + request.length(caller) > size
 
     def note_mapping(self, path: str, status: os.stat_result) -> None:
         self._allocated.setdefault(path, status.st_blocks * _BLOCK)
@@ -59,17 +55,3 @@ class BypassingWrites:
                 # A file without holes can still gain blocks for its metadata.
                 if self._errors.full and before < min(now, status.st_size):
                     self._counts["mapped"] += 1
-
-
-def _submitted_writes(caller: Caller, arguments: tuple[int, ...]) -> Iterator[tuple[int, int, int]]:
-    """Yield the descriptor, offset and length of each write."""
-    _, count, pointers = arguments[:3]
-    for place in range(min(count, _MOST_REQUESTS)):
-        request = caller.memory(caller.number(pointers + 8 * place) or 0, _REQUEST.size)
-        if len(request) < _REQUEST.size:
-            return
-        opcode, descriptor, buffer, length, offset = _REQUEST.unpack(request)
-        if opcode == _WRITE:
-            yield descriptor, offset, length
-        elif opcode == _WRITE_VECTORS:
-            yield descriptor, offset, caller.vector_length(buffer, length)

@@ -1,6 +1,6 @@
 """The slow-disk and failing-fsync faults, which act on intercepted sync calls.
 
-Writes with O_SYNC bypass them, which `synced_writes` notices, and so does io_uring.
+Writes with O_SYNC bypass them, which `synced_writes` notices.
 If no sync is seen, the fault had no effect.
 """
 
@@ -9,6 +9,7 @@ import errno
 import heapq
 import time
 from collections.abc import Callable
+from functools import partial
 
 from planc_runtime.backend_support.disk_errors import DiskErrors
 from planc_runtime.linux.syscalls import syscall_sets
@@ -35,6 +36,10 @@ class SyncHandler:
         self.seen = 0
         self.delayed = 0
         self.failed = 0
+
+    def refuse_rings(self) -> None:
+        """No disk fault could reach io_uring, and most programs fall back to ordinary calls."""
+        self._broker.handle(syscall_sets.RINGS, partial(self._broker.respond, error=errno.ENOSYS))
 
     def set(self, delay: float) -> None:
         """Set the delay of future calls, and release all pending calls.

@@ -77,6 +77,7 @@ class HostFaultInjector:
         self._rlimit_hits = RlimitHitCounter(self._broker, files or {})
         if files is not None and "syncs" in files:
             self._synced_writes = SyncedWrites(self._broker, self._root)
+            self._syncs.refuse_rings()
         if files is not None and "data" in files:
             stores = {files["data"]: files["store"], **files.get("volumes", {})}
             disks = {

@@ -84,8 +84,8 @@ def _bypass(rule: DiskRule, counts: Counter[str]) -> str:
     # A single error spares all other syncs anyway.
     if not rule.full and rule.outcome is None and counts[COUNTER]:
         return (
-            "wrote with O_SYNC or O_DSYNC, which planc can neither delay nor fail; "
-            "configure the service to call `fsync` or `fdatasync`"
+            "synced through O_SYNC, O_DSYNC or `io_submit`, which planc can neither delay nor "
+            "fail; configure the service to call `fsync` or `fdatasync`"
         )
     return ""
 

@@ -1,7 +1,8 @@
 """Counter of the writes that are durable without a sync call, and so bypass the faults of syncs.
 
 Intercepting every write would slow down the services that never write that way. planc sees only
-the opening of a file with O_SYNC or O_DSYNC, and then looks at whether the file changes.
+the opening of a file with O_SYNC or O_DSYNC, and then looks at whether the file changes. It also
+sees a write or an `io_submit` that asks for a sync itself.
 """
 
 import contextlib
@@ -9,14 +10,16 @@ import os
 import stat
 from collections.abc import Iterator
 
-from planc_runtime.linux.host_faults.write_interceptor import OPEN_ARGUMENTS
+from planc_runtime.linux.host_faults.write_interceptor import OPEN_ARGUMENTS, open_flags
 from planc_runtime.linux.process import procfs
 from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller
 from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
+from planc_runtime.linux.syscalls.submitted_requests import submitted_requests
 
 COUNTER = "synced writes"
+_WRITABLE = os.O_WRONLY | os.O_RDWR
 
 
 class SyncedWrites:
@@ -48,17 +51,22 @@ class SyncedWrites:
 
     def _on_call(self, call: Call) -> None:
         """A file that is opened during a fault may be gone at the next look, so it counts now."""
-        self._is_used = True
-        if self._is_faulty and not _is_device_or_pipe(self._file_of(call)):
-            self._count += 1
+        for path in self._synced_files(call):
+            self._is_used = True
+            self._count += self._is_faulty and not _is_device_or_pipe(path)
 
-    def _file_of(self, call: Call) -> str:
+    def _synced_files(self, call: Call) -> Iterator[str]:
         caller, name = Caller(call.thread), self._names[call.number]
-        if name not in OPEN_ARGUMENTS:
-            return caller.opened(call.arguments[0])
-        folder, path = OPEN_ARGUMENTS[name]
-        start = AT_FDCWD if folder is None else call.arguments[folder]
-        return f"/proc/{call.thread}/root{caller.written_path(start, call.arguments[path])}"
+        if name == "io_submit":
+            requests = submitted_requests(caller, call.arguments) if self._is_faulty else ()
+            yield from (caller.opened(each.descriptor) for each in requests if each.syncs)
+        elif name not in OPEN_ARGUMENTS:
+            yield caller.opened(call.arguments[0])
+        # The filter cannot read the flags of `openat2`.
+        elif (flags := open_flags(caller, name, call.arguments)) & os.O_DSYNC and flags & _WRITABLE:
+            folder, path = OPEN_ARGUMENTS[name]
+            start = AT_FDCWD if folder is None else call.arguments[folder]
+            yield f"/proc/{call.thread}/root{caller.written_path(start, call.arguments[path])}"
 
     def _look(self) -> None:
         for descriptor, before in self._modified.items():

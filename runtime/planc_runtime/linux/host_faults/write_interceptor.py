@@ -199,10 +199,6 @@ class WriteInterceptor:
     # --- contents -----------------------------------------------------------------------------
 
     def _check_write(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
-        if name == "io_uring_setup":
-            # Writes through io_uring could not be tracked, and programs fall back to ordinary
-            # calls.
-            return errno.ENOSYS
         if name == "truncate":
             return self._truncate(caller, arguments)
         if name == "io_submit":

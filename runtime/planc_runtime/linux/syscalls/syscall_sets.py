@@ -46,9 +46,13 @@ _FOR_WRITING, _O_DSYNC, _RWF_SYNCS = 0o3, 0o10000, 2 | 4
 SYNCED_WRITES = (
     SyscallRule("open", ((1, _O_DSYNC), (1, _FOR_WRITING))),
     SyscallRule("openat", ((2, _O_DSYNC), (2, _FOR_WRITING))),
+    SyscallRule("openat2"),
     SyscallRule("pwritev2", ((5, _RWF_SYNCS),)),
+    SyscallRule("io_submit"),
 )
-"""Calls that make writes durable without any of the `SYNCS`. O_SYNC has the bit of O_DSYNC."""
+"""Calls that can make writes durable without any of the `SYNCS`. O_SYNC has the bit of O_DSYNC."""
+RINGS = (SyscallRule("io_uring_setup"),)
+"""Calls after which a program could write and sync without any call that a filter sees."""
 WRITES = (
     SyscallRule("write"),
     SyscallRule("pwrite64"),
@@ -63,7 +67,6 @@ WRITES = (
     SyscallRule("fallocate"),
     SyscallRule("mmap", ((2, _PROT_WRITE), (3, _MAP_SHARED))),
     SyscallRule("io_submit"),
-    SyscallRule("io_uring_setup"),
 )
 NAMES = (
     SyscallRule("open", ((1, _CREATES_OR_TRUNCATES),)),
@@ -271,7 +274,7 @@ def calls_for(what: Mapping[str, Any] | None) -> tuple[SyscallRule, ...]:
     """Return the calls to intercept; see `HostFaultInjector.watch`."""
     requested = what or {}
     return (
-        *(SYNCS + SYNCED_WRITES if "syncs" in requested else ()),
+        *(SYNCS + SYNCED_WRITES + RINGS if "syncs" in requested else ()),
         *(FILES if "data" in requested else ()),
         *(COMMAND_SYNCS if "command_syncs" in requested else ()),
         *(ACCESSES if "accesses" in requested else ()),

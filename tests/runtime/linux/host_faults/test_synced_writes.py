@@ -15,7 +15,11 @@ from planc_runtime.interfaces.fault_rules import DiskRule
 pytestmark = pytest.mark.system
 
 WRITING = r"""
-import ctypes, os
+import ctypes, errno, os, platform, struct
+libc, context = ctypes.CDLL(None, use_errno=True), ctypes.c_long()
+SETUP, SUBMIT, AWAIT = (206, 209, 208) if platform.machine() == "x86_64" else (0, 2, 4)
+libc.syscall(SETUP, 8, ctypes.byref(context))
+assert (libc.syscall(425, 0, None), ctypes.get_errno()) == (-1, errno.ENOSYS), "io_uring"
 plain = os.open("plain", os.O_WRONLY | os.O_CREAT)
 log = os.open("log", os.O_WRONLY | os.O_CREAT | os.O_DSYNC)
 os.close(os.open("plain", os.O_WRONLY | os.O_SYNC))
@@ -32,7 +36,25 @@ def write_with_flag():  # conda's Python lacks RWF_DSYNC.
     vector = (ctypes.c_size_t * 2)(ctypes.addressof(data), 1)
     assert ctypes.CDLL(None).pwritev2(plain, vector, 1, ctypes.c_long(0), rwf_dsync) == 1
 
+def open_at2(flags):
+    how = struct.pack("QQQ", os.O_WRONLY | flags, 0, 0)
+    file = libc.syscall(437, -100, b"plain", how, ctypes.c_size_t(len(how)))
+    os.write(file, b"x")
+    os.close(file)
+
+def submit(opcode, flags=0):
+    data = ctypes.create_string_buffer(b"x")
+    buffer = (ctypes.addressof(data), 1) if opcode == 1 else (0, 0)
+    request = struct.pack("12xIH2xIQQq16x", flags, opcode, plain, *buffer, 0)
+    assert libc.syscall(SUBMIT, context, 1, ctypes.byref(ctypes.c_char_p(request))) == 1
+    libc.syscall(AWAIT, context, 1, 1, ctypes.create_string_buffer(32), None)
+
 acts = {
+    "openat2": lambda: open_at2(0),
+    "synced-openat2": lambda: open_at2(os.O_DSYNC),
+    "submit": lambda: submit(1),
+    "synced-submit": lambda: submit(1, flags=2),
+    "submit-sync": lambda: submit(3),
     "plain": lambda: os.write(plain, b"x"),
     "device": lambda: os.write(os.open("/dev/null", os.O_WRONLY | os.O_SYNC), b"x"),
     "log": lambda: os.write(log, b"x"),
@@ -46,7 +68,11 @@ for line in os.fdopen(os.open("orders", os.O_RDWR)):
     acts[line.strip()]()
     print(line.strip(), "done", flush=True)
 """
-IS_BYPASSED = {"plain": False, "device": False, "log": True, "replace": True, "flag": True}
+IS_BYPASSED = {
+    **dict.fromkeys(("plain", "device", "openat2", "submit"), False),
+    **dict.fromkeys(("log", "replace", "flag"), True),
+    **dict.fromkeys(("synced-openat2", "synced-submit", "submit-sync"), True),
+}
 
 
 @pytest.mark.parametrize(
