@@ -13,7 +13,14 @@ from planc.manual.plain_text import sections_linked_in
 _LIST_SEPARATOR = re.compile(r", |: ")
 _CODE = re.compile(r"`([^`]+)`")
 _GLOSSARY = "Glossary"
-_WITHOUT_DEFINITIONS = ("how-to/", "index.md", "language.md", "tutorial.md", "evidence.md")
+_WITHOUT_DEFINITIONS = (
+    "how-to/",
+    "index.md",
+    "language.md",
+    "tutorial.md",
+    "verdicts.md",
+    "evidence.md",
+)
 
 
 def sections_named(word: str) -> list[Section]:
