@@ -299,7 +299,7 @@ async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
     )
 
     # > expect availability < 100%
-    # facts: expectation, expects errors, measure=availability
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() < planc.quantity("100%"))
 
     # > expect history is exactly-once

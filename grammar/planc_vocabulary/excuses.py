@@ -159,9 +159,9 @@ STRESS_ERRORS = ExcuseRule(
 )
 OVERRULED_STRESS = ExcuseRule(
     "overruled stress",
-    "A condition may be false in the stress run if planc has added clients, or if the service "
-    "turned the bursts away, because the plan was written for its own load. The declared run then "
-    "decides. It also decides a line for which only the stress run lacked evidence.",
+    "A condition may be false in the stress run if the service turned the bursts away, because the "
+    "plan was written for its own load. The declared run then decides. It also decides a line for "
+    "which only the stress run lacked evidence.",
     "a higher `rate`",
     "run",
     "the declared run decided what the stress run could not{busy}: {because}",

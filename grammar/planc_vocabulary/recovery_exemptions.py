@@ -154,14 +154,6 @@ FOLLOWER = Exemption(
     Scope.OPERATION,
     _LOADS,
 )
-UNASKED = Exemption(
-    "unasked node",
-    "No client asked a node before its fault, and the node has not served an operation since. "
-    "If two other nodes serve it in turn, the node must do so too.",
-    "no client asked {node} before the fault",
-    Scope.OPERATION,
-    _LOADS,
-)
 NO_LOAD = Exemption(
     "no load",
     "A scenario without a load ends with the heal of a fault. planc repeats no `call`, so only a "
@@ -208,7 +200,6 @@ EXEMPTIONS = (
     DEPENDS_ON_STATE,
     FINDS_NOTHING,
     FOLLOWER,
-    UNASKED,
     NO_LOAD,
     NO_SESSION,
     RESULTS_EXPIRE,

@@ -48,7 +48,7 @@ class Feature(StrEnum):
     STEP_LATENCY = "step latency"
     """The field `latency` of a result."""
     EXPECTS_ERRORS = "expects errors"
-    """A bound on a whole run that holds if every request fails, such as `error rate == 100%`."""
+    """A bound that demands that every request fails, such as `error rate == 100%`."""
     HOST_PROGRAM = "host program"
     """A test command, a client over exec or an `exec` without a node, which run in the project."""
 
@@ -66,8 +66,19 @@ class Facts:
     """The keys of `FAULTS` that it injects."""
     workloads: frozenset[str] = frozenset()
     """The names of the workloads that it runs."""
+    failing: frozenset[str] = frozenset()
+    """The requests for which a bound on the whole run demands errors. See `requests_key`."""
     delivery_limit: float = 0.0
     """Its greatest limit on `delivery latency` in seconds, which subscribers must wait for."""
+
+    def demands_errors(self, workload: str, operation: str) -> bool:
+        keys = (workload, operation), (workload, None), (None, operation)
+        return any(requests_key(*each) in self.failing for each in keys)
+
+
+def requests_key(workload: str | None, operation: str | None) -> str:
+    """Name the requests of a measure, as in `traffic/write` or `*/write`."""
+    return f"{workload or '*'}/{operation or '*'}"
 
 
 _SETS = {
@@ -75,6 +86,7 @@ _SETS = {
     "measure": "measures",
     "fault": "faults",
     "workload": "workloads",
+    "failing": "failing",
 }
 """The field of `Facts` for each key of a comment. A feature has no key."""
 _LIMIT = "delivery limit"

@@ -6,9 +6,8 @@ from planc_vocabulary.faults import CRASHES, FAULTS, FREEZING
 from planc_vocabulary.measures import ERROR_MEASURES, MEASURES
 from planc_vocabulary.scenario_facts import Facts, Feature
 
-STRESS_CLIENTS = 4
-"""The clients with which a stress run checks a property, if the workload states neither its
-`clients` nor its `operations`. One client cannot race with itself."""
+_FEWEST_CLIENTS = 4
+"""One client cannot race with itself."""
 
 
 class Run(StrEnum):
@@ -16,6 +15,14 @@ class Run(StrEnum):
     """Sends the load as written, and judges everything."""
     STRESS = "stress"
     """Sends the same requests at other times and on other keys, and judges no measure."""
+
+
+def default_clients(nodes: int, *, is_counted: bool) -> int:
+    """Return the clients that each run gives to a workload without a `clients` line.
+
+    A load with a number of `operations` is a script, which may rely on the order of its requests.
+    """
+    return 1 if is_counted else max(_FEWEST_CLIENTS, nodes)
 
 
 def has_sides(facts: Facts) -> bool:

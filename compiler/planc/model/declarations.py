@@ -23,6 +23,7 @@ from planc.model.statements import Eventually, Expect, Flow, Place, Statement, S
 from planc.model.targets import Pods, Release
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names, parse_meaning
 from planc_vocabulary.port_selection import declares
+from planc_vocabulary.scenario_runs import default_clients
 
 
 class Declaration(Item):
@@ -426,6 +427,11 @@ class Workload(Declaration):
     """The target nodes, or None for all nodes."""
     processes: Expression | None = None
     subscribers: tuple[Subscribers, ...] = ()
+
+    def default_clients(self, cluster: Declaration | None) -> int:
+        """Return its clients without a `clients` line, on a system that planc starts."""
+        nodes = len(cluster.node_names) if isinstance(cluster, Cluster) else 1
+        return default_clients(nodes, is_counted=self.operations is not None)
 
 
 class Suite(Declaration):

@@ -4,6 +4,7 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 from dataclasses import replace
+from typing import Literal
 
 from planc import model as m
 from planc.vocabulary.functions import AIMING
@@ -14,6 +15,7 @@ from planc_vocabulary.scenario_facts import (
     LATENCY_FIELD,
     Facts,
     Feature,
+    requests_key,
 )
 
 _DURABILITY = "no-lost-writes"
@@ -82,6 +84,7 @@ def _facts_in(plan: m.Plan, parts: list[m.Part]) -> Facts:
         measures=frozenset(each.name for each in parts if isinstance(each, m.Measure)),
         faults=frozenset(each.name for each in parts if isinstance(each, m.FaultInjection)),
         workloads=frozenset(each.name for each in workloads),
+        failing=frozenset(_failing_requests(parts)),
         delivery_limit=max(map(_delivery_limit, parts)),
     )
 
@@ -134,7 +137,7 @@ def _features(part: m.Part) -> Iterator[Feature]:
             yield Feature.WATCHED_MEASURE
         case m.Expect(expectation=m.ExpectMeasure() as bound):
             yield Feature.EXPECTATION
-            yield from (Feature.EXPECTS_ERRORS,) if _accepts_only_errors(bound) else ()
+            yield from (Feature.EXPECTS_ERRORS,) if _demands_only_errors(bound) else ()
         case (
             m.Expect()
             | m.Eventually()
@@ -174,13 +177,32 @@ def _features(part: m.Part) -> Iterator[Feature]:
             yield from (Feature.AT_STEP,) if part.trigger else ()
 
 
-def _accepts_only_errors(bound: m.ExpectMeasure) -> bool:
+def _demanded_errors(bound: m.ExpectMeasure) -> Literal["all", "some"] | None:
+    """Return how many requests of a whole run must fail. A limit such as `<= 100%` demands none."""
     measure = bound.measure
     if measure.name not in ERROR_MEASURES or measure.window is not None:
-        return False
+        return None
     worst, towards_worst = (0, "<") if MEASURES[measure.name].better == "higher" else (1, ">")
     is_worst = isinstance(bound.value, m.Constant) and bound.value.value == worst
-    return bound.form.startswith(towards_worst) or (is_worst and bound.form in ("==", "<=", ">="))
+    if is_worst and bound.form in ("==", f"{towards_worst}="):
+        return "all"
+    return "some" if bound.form.startswith(towards_worst) else None
+
+
+def _demands_only_errors(bound: m.ExpectMeasure) -> bool:
+    measure = bound.measure
+    is_of_all = not (measure.of or measure.workload or measure.nodes)
+    return is_of_all and _demanded_errors(bound) == "all"
+
+
+def _failing_requests(parts: list[m.Part]) -> Iterator[str]:
+    """Errors that a bound demands of the whole load do not say which operation may never work."""
+    for part in parts:
+        match part:
+            case m.Expect(expectation=m.ExpectMeasure(measure=measure) as bound):
+                if (measure.of or measure.workload) and _demanded_errors(bound):
+                    workload = measure.workload.name if measure.workload else None
+                    yield requests_key(workload, measure.of)
 
 
 def _runs_on_host(plan: m.Plan, part: m.Part) -> bool:

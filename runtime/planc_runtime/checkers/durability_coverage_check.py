@@ -38,6 +38,8 @@ class Fault:
     alone: bool = False
     """Whether no other node can hold the data of its targets."""
     line: str = ""
+    crashes: bool = False
+    """Whether it kills its targets, which no set-up needs."""
 
     def __str__(self) -> str:
         return f"`{self.name}` at {self.start:.3f} s"

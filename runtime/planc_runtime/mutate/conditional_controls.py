@@ -8,7 +8,6 @@ from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
 
-from planc_runtime.engine.loads.policy import gets_stress_clients
 from planc_runtime.history.operation_kinds import CONNECT, is_stream_event, kind_of
 from planc_runtime.interfaces.targets import SharesData
 from planc_runtime.mutate.condition_gate import ANSWERS
@@ -51,18 +50,22 @@ def provoked_conditions(run: Run) -> dict[str, bool]:
 
 def _has_other_stress_run(run: Run) -> bool:
     """Return whether the defects that need an overlap are tried in a stress run, unlike this."""
-    declaration, world = run.declaration, run.world
-    is_default_on = not (isinstance(world, SharesData) and world.shares_data)
-    stress = is_default_on if declaration.stress is None else declaration.stress
+    declaration = run.declaration
+    stress = not _is_running_system(run) if declaration.stress is None else declaration.stress
     runs = scenario_runs.runs_for(declaration.facts, stress=stress)
     return run.summary.run is scenario_runs.Run.DECLARED and scenario_runs.Run.STRESS in runs
 
 
+def _is_running_system(run: Run) -> bool:
+    return isinstance(run.world, SharesData) and run.world.shares_data
+
+
 def _races(workload: Workload, run: Run) -> bool:
     verbs = {each.meaning.verb for each in workload.sent.values()}
-    has_several = gets_stress_clients(workload, run.declaration.facts) or (
-        workload.clients is not None and value_of(workload.clients, run.scope()) > 1
-    )
+    if workload.clients is None:
+        has_several = workload.operations is None and not _is_running_system(run)
+    else:
+        has_several = value_of(workload.clients, run.scope()) > 1
     return has_several and not verbs <= READING_VERBS
 
 

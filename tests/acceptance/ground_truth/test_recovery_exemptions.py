@@ -35,7 +35,6 @@ LOGGED_OUT = UNWRITABLE.plus(traits="error=401", client="cookies")
 EXIT = "at 3s call api.quit() on store.n2"
 SECOND_CRASH = "at 4500ms crash store.n1 for 100ms"
 CRASH_OF_N1 = "at 2s crash store.n1 for 500ms"
-CRASH_OF_N2 = "at 2s crash store.n2 for 500ms"
 FULL_DISK = "at 2s fill disk of store.n1 for 1s"
 FAILED_SYNCS = "at 1s fail fsync of store.{} for 500ms"
 ALLOW_WRITES = 'allow outage of write on traffic "the lock stays"'
@@ -178,13 +177,6 @@ EXAMPLES = {
         "recovery of `write` on store was not checked: n1 is no leader, and may refuse requests",
         "",
         {"still the leader": replace(FAILOVER, traits="breaks=write leads=always")},
-    ),
-    "unasked node": Example(
-        table.UNASKED,
-        Case("breaks=write", nodes=2, timeline=CRASH_OF_N2, load="clients 1\n rate 20/s"),
-        "recovery of `write` on n2 was not checked: no client asked n2 before the fault",
-        "",
-        {"an asked node": Case("breaks=write", nodes=2, timeline=CRASH_OF_N2)},
     ),
     "no session": Example(
         table.NO_SESSION,

@@ -1,11 +1,11 @@
-"""A recovery that no request of the plan has tested is compared with others, or gets a note."""
+"""A recovery that no request of the plan has tested is probed, or gets a note."""
 
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from .recovery_cases import ROLES, Case, report
+from .recovery_cases import ROLES, Case, has_not_recovered, report
 from .runner import run_plan
 
 pytestmark = pytest.mark.process
@@ -18,7 +18,12 @@ ONE_CLIENT = replace(TWO_CLIENTS, load="clients 1\n rate 20/s")
 EARLY = replace(ONE_CLIENT, client="route each", timeline="at 10ms crash store.n3 for 500ms")
 """The load asks n3 only after its restart."""
 WITH_ROLES = replace(TWO_CLIENTS, traits="leads=always", service=ROLES)
-COMPARABLE = {"two clients": TWO_CLIENTS, "roles": WITH_ROLES, "an early fault": EARLY}
+UNASKED = {
+    "one client": ONE_CLIENT,
+    "two clients": TWO_CLIENTS,
+    "roles": WITH_ROLES,
+    "an early fault": EARLY,
+}
 
 
 @pytest.fixture(scope="module")
@@ -26,15 +31,15 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return tmp_path_factory.mktemp("unchecked")
 
 
-@pytest.mark.parametrize("healthy", COMPARABLE.values(), ids=COMPARABLE)
-def test_an_unasked_node_must_serve_what_two_others_serve(project: Path, healthy: Case) -> None:
+@pytest.mark.parametrize("healthy", UNASKED.values(), ids=UNASKED)
+def test_an_unasked_node_must_serve_what_the_others_serve(project: Path, healthy: Case) -> None:
     case = healthy.plus(traits="breaks=write")
 
     summary = case.run(project).summary
 
     assert summary.verdict == "inconclusive", report(case, summary)
     assert "`write` on n3 still ends with 500" in summary.because
-    assert "no client asked that node before the fault" in summary.because
+    assert "that node had not served it before the fault" in summary.because
 
 
 @pytest.mark.parametrize("status", [403, 421])
@@ -48,7 +53,7 @@ def test_an_unasked_node_may_refuse_or_refer(project: Path, status: int) -> None
 
 
 @pytest.mark.parametrize("traits", ["", "breaks=all until=20", "noise=every:7"])
-@pytest.mark.parametrize("healthy", COMPARABLE.values(), ids=COMPARABLE)
+@pytest.mark.parametrize("healthy", UNASKED.values(), ids=UNASKED)
 def test_an_unasked_node_that_recovers_passes(project: Path, healthy: Case, traits: str) -> None:
     case = healthy.plus(traits=traits)
 
@@ -57,25 +62,26 @@ def test_an_unasked_node_that_recovers_passes(project: Path, healthy: Case, trai
     assert (summary.verdict, summary.excuses) == ("passed", []), report(case, summary)
 
 
-@pytest.mark.parametrize(
-    ("case", "unserved"),
-    [
-        (ONE_CLIENT.plus(traits="breaks=write"), "`write`"),
-        (ONE_CLIENT.plus(traits="breaks=all noise=every:7"), "`read` and `write`"),
-        (replace(ONE_CLIENT, timeline="at 1s pause store.n3 for 500ms"), "`read` and `write`"),
-        (ONE_CLIENT.plus(after='call api.write("a", "1") on store.n3'), None),
-        (replace(WITH_ROLES, client="route leader"), None),
-    ],
-    ids=["writes", "noise", "a pause", "a call", "route leader"],
-)
-def test_a_note_names_what_an_unasked_node_has_not_served(
-    project: Path, case: Case, unserved: str | None
+@pytest.mark.parametrize(("traits", "excuses"), [("", []), ("breaks=write", ["former leader"])])
+def test_an_unasked_follower_may_refuse_what_only_its_leader_has_served(
+    project: Path, traits: str, excuses: list[str]
 ) -> None:
+    case = replace(WITH_ROLES, load=ONE_CLIENT.load).plus(traits=traits)
+
     summary = case.run(project).summary
 
-    note = f"recovery of {unserved} on n3 was not checked: no client asked n3 before the fault"
     assert summary.verdict == "passed", report(case, summary)
-    assert [each.text for each in summary.excuses] == [note] * bool(unserved)
+    assert [each.name for each in summary.excuses] == excuses
+
+
+@pytest.mark.parametrize("nodes", [3, 6])
+def test_each_node_gets_a_client_by_default(project: Path, nodes: int) -> None:
+    timeline = f"at 1s crash store.n{nodes} for 500ms"
+    case = Case("breaks=write", nodes, timeline, load="rate 60/s", length="3s")
+
+    summary = case.run(project).summary
+
+    assert has_not_recovered(summary), report(case, summary)
 
 
 WRITE, RESTART = 'call api.write("a", "1")', "crash store.n1 for 1s"

@@ -6,10 +6,13 @@ from .case import Case, Defect
 from .law import Pair
 from .variations import LAWS
 
-_CRASH_N1, _CRASH_N3 = ("at 2s crash n1 for 500ms",), ("at 2s crash n3 for 500ms",)
 _ERRORS = Case(defect=Defect("500", since=1, until=3))
 _TWO_LOADS = replace(_ERRORS, after=("run traffic for 2s", "expect error rate < 1%"))
-_FOLLOWER = Case(gateways=3, defect=Defect("500", "write", nodes=("n3",), since="restart"))
+_FOLLOWER = Case(
+    gateways=3,
+    defect=Defect("503", "write", nodes=("n3",), since="restart"),
+    faults=("at 2s crash n3 for 500ms",),
+)
 
 
 def _pair(law: str, kind: str, first: Case, **changes: object) -> Pair:
@@ -25,21 +28,8 @@ KNOWN = (
     ),
     _pair(
         "worse-system",
-        "a-node-is-broken-from-the-start",
-        replace(_FOLLOWER, faults=_CRASH_N3),
+        "a-node-refuses-from-the-start",
+        _FOLLOWER,
         defect=replace(_FOLLOWER.defect, since=0),
-    ),
-    _pair(
-        "moved-defect",
-        "the-default-client-asks-one-node",
-        replace(_FOLLOWER, clients=None, faults=_CRASH_N1).with_defect(nodes=()),
-        faults=_CRASH_N3,
-    ),
-    _pair(
-        "blind-check",
-        "a-crash-before-any-data",
-        Case(behaviour="loses_data", faults=_CRASH_N1, after=("expect history is linearizable",)),
-        faults=(),
-        before=("crash n1 for 500ms",),
     ),
 )

@@ -14,7 +14,8 @@ from .variations import LAWS
 
 pytestmark = pytest.mark.process
 
-_CRASH_N1 = ("at 2s crash n1 for 500ms",)
+_CRASH_N1, _CRASH_N3 = ("at 2s crash n1 for 500ms",), ("at 2s crash n3 for 500ms",)
+_FOLLOWER = Case(gateways=3, defect=Defect("500", "write", nodes=("n3",), since="restart"))
 _ONE_KEY = Defect("500", "read", key=0, since="restart")
 _QUEUE = Case(systems.QUEUE, defect=Defect("500", "enqueue", since="restart"), faults=_CRASH_N1)
 
@@ -35,6 +36,31 @@ FORMER = (
         "one-key-fails-at-one-of-three-nodes",
         Case(systems.SET, gateways=1, defect=_ONE_KEY, faults=_CRASH_N1),
         gateways=3,
+    ),
+    _pair(
+        "worse-system",
+        "a-node-is-broken-from-the-start",
+        replace(_FOLLOWER, faults=_CRASH_N3),
+        defect=replace(_FOLLOWER.defect, since=0),
+    ),
+    _pair(
+        "moved-defect",
+        "the-default-client-asks-one-node",
+        replace(_FOLLOWER, clients=None, faults=_CRASH_N1).with_defect(nodes=()),
+        faults=_CRASH_N3,
+    ),
+    _pair(
+        "blind-check",
+        "a-crash-before-any-data",
+        Case(behaviour="loses_data", faults=_CRASH_N1, after=("expect history is linearizable",)),
+        faults=(),
+        before=("crash n1 for 500ms",),
+    ),
+    _pair(
+        "moved-defect",
+        "the-only-client-asks-another-node",
+        replace(_FOLLOWER, clients=1, faults=_CRASH_N1).with_defect(nodes=()),
+        faults=_CRASH_N3,
     ),
 )
 

@@ -54,7 +54,8 @@ def adaptable(declaration: ScenarioDeclaration) -> Facts:
     """A module that needs the adapter always runs alone, so it needs no fact about that."""
     facts = declaration.stated_facts
     assert facts is not None
-    return replace(facts, features=facts.features - {Feature.HOST_PROGRAM, Feature.EXPECTS_ERRORS})
+    features = facts.features - {Feature.HOST_PROGRAM, Feature.EXPECTS_ERRORS}
+    return replace(facts, features=features, failing=frozenset())
 
 
 def assert_adapter_agrees(declaration: ScenarioDeclaration) -> None:

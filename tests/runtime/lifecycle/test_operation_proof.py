@@ -71,6 +71,26 @@ def test_a_healthy_plan_passes(project: Project, declarations: str, check: str) 
 
 
 @pytest.mark.parametrize(
+    "check",
+    [
+        "expect error rate <= 100%",
+        "expect error rate of list <= 100%",
+        "expect error rate > 0%",
+        "expect error rate of logs == 100%",
+    ],
+)
+def test_only_errors_that_a_line_demands_of_it_excuse_an_operation(
+    project: Project, check: str
+) -> None:
+    declarations = system(READ, WRITE, 'list() GET "/login"', 'logs() GET "/login"')
+
+    summary = project.run(declarations, f"{PAUSE}; {check}")
+
+    assert summary.verdict == "inconclusive", summary.because
+    assert "`list`" in summary.because
+
+
+@pytest.mark.parametrize(
     ("path", "election", "verdict"), [("/login", 0, "inconclusive"), ("/tables", 1.5, "passed")]
 )
 def test_a_restart_before_the_load_is_not_the_first_fault(

@@ -18,7 +18,6 @@ DECIDED_BY_THE_SERVICE = frozenset(
         table.THROTTLED,
         table.DEPENDS_ON_STATE,
         table.FINDS_NOTHING,
-        table.UNASKED,
         table.NO_LOAD,
         table.NO_SESSION,
         table.RESULTS_EXPIRE,

@@ -59,26 +59,28 @@ def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for load in timeline.loads:
             cluster = timeline.known.get(load.workload.cluster.key)
-            max_rate = _max_rate(load, cluster) if isinstance(cluster, m.Cluster) else None
+            if not isinstance(cluster, m.Cluster):
+                continue
+            max_rate = _max_rate(load, cluster)
             if max_rate is not None and load.rate is not None and load.rate > max_rate:
                 run_rate = load.block.part.rate if isinstance(load.block.part, m.Run) else None
                 part = run_rate or load.workload.rate or load.workload
                 yield Finding(
                     part.span,
-                    f"{_clients(load):g} clients cannot sustain {load.rate:g}/s if each operation "
-                    f"waits for another node: these links allow at most {max_rate:g}/s",
+                    f"{_clients(load, cluster):g} clients cannot sustain {load.rate:g}/s if each "
+                    f"operation waits for another node: these links allow at most {max_rate:g}/s",
                     help="give the workload more clients",
                 )
 
 
-def _clients(load: Load) -> float | None:
+def _clients(load: Load, cluster: m.Cluster) -> float | None:
     configured = load.workload.clients
-    return 1 if configured is None else number(configured)
+    return load.workload.default_clients(cluster) if configured is None else number(configured)
 
 
 def _max_rate(load: Load, cluster: m.Cluster) -> float | None:
     """Return the highest rate that the clients can offer, at one operation per round trip."""
-    clients = _clients(load)
+    clients = _clients(load, cluster)
     if clients is None or cluster.links is None or len(cluster.node_names) == 1:
         return None
     round_trip = 2 * (cluster.links.delay - cluster.links.jitter)

@@ -46,34 +46,20 @@ _CONCURRENT = frozenset({
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
-        has_stress = plan.plan.stress_of(timeline.scenario) is not False
         for statement, expectation, _ in timeline.expectations(m.ExpectHistory):
-            if expectation.property in _CONCURRENT and _has_single_client(
-                timeline, expectation, has_stress=has_stress
-            ):
+            if expectation.property in _CONCURRENT and _has_single_client(timeline, expectation):
                 load = timeline.loads[0]
                 setting = load.workload.clients or load.workload
                 yield Finding(
                     statement.span,
                     f"`{expectation.property}` is checked with one client, so no operations "
                     "overlap",
-                    help=_help(load.workload),
+                    help="use several clients: clients 8",
                     related=(Related(setting.span, "one client"),),
                 )
 
 
-def _help(workload: m.Workload) -> str:
-    if not workload.is_implied:
-        return "use several clients: clients 8"
-    return (
-        f"declare `workload {workload.name} on {workload.cluster.name}`, with the lines "
-        f"`client {workload.client.name}` and `clients 8`"
-    )
-
-
-def _has_single_client(
-    timeline: StaticTimeline, expectation: m.ExpectHistory, *, has_stress: bool
-) -> bool:
+def _has_single_client(timeline: StaticTimeline, expectation: m.ExpectHistory) -> bool:
     if timeline.calls:
         return False
     workload = expectation.workload
@@ -84,5 +70,5 @@ def _has_single_client(
         return False
     load = loads[0].workload
     if load.clients is None:
-        return not has_stress or load.operations is not None
+        return load.default_clients(timeline.known.get(load.cluster.key)) == 1
     return number(load.clients) == 1

@@ -114,7 +114,7 @@ def _topology(plan: m.Plan, cluster: m.Cluster, source_text: SourceText) -> Topo
             if name is not None:
                 nodes.append(Node(name, member.service.name, member.zone or "", member.spare))
     loads = tuple(
-        Load(each.name, each.client.name, _pace(each, source_text))
+        Load(each.name, each.client.name, _pace(each, cluster, source_text))
         for each in plan.declarations
         if isinstance(each, m.Workload) and each.cluster.key == cluster.key
     )
@@ -128,10 +128,11 @@ def _count(member: m.Nodes, cluster: m.Cluster, source_text: SourceText) -> int:
     return len(cluster.node_names)
 
 
-def _pace(workload: m.Workload, source_text: SourceText) -> str:
+def _pace(workload: m.Workload, cluster: m.Cluster, source_text: SourceText) -> str:
+    default = workload.default_clients(cluster)
     if workload.is_implied:
-        return "1 client, equal mix, 10 keys"
-    clients = source_text.of(workload.clients.span) if workload.clients else "1"
+        return f"{default} clients, equal mix, 10 keys"
+    clients = source_text.of(workload.clients.span) if workload.clients else default
     rate = source_text.of_rate(workload.rate.span) if workload.rate else "closed loop"
     return f"{clients} clients, {rate}"
 

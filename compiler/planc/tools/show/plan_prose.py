@@ -169,8 +169,9 @@ class _PlanDescriber(StatementDescriber):
         return description
 
     def workload(self, load: m.Workload) -> str:
-        clients = self.text(load.clients) if load.clients else "one"
-        noun = "client" if clients in ("1", "one") else "clients"
+        default = load.default_clients(self.plan.find(load.cluster.key))
+        clients = self.text(load.clients) if load.clients else str(default)
+        noun = "client" if clients == "1" else "clients"
         subject = f"`{load.name}` runs {clients} {noun} against `{load.cluster.name}`"
         if load.is_implied:
             pace = "at the rate of its `run`, or else one request after another"

@@ -196,7 +196,8 @@ class _Drawing:
             return f" at {self.source_text.of(rate.span)}"
         if declared.rate is not None:
             return f" at {self.source_text.of_rate(declared.rate.span)}"
-        clients = self.source_text.of(declared.clients.span) if declared.clients else "1"
+        default = declared.default_clients(self.plan.find(declared.cluster.key))
+        clients = self.source_text.of(declared.clients.span) if declared.clients else default
         return f" by {clients} clients in a closed loop"
 
     # --- faults ---------------------------------------------------------------------------------

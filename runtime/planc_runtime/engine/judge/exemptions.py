@@ -26,7 +26,6 @@ _OF_FINDINGS = {
     "results expire": table.RESULTS_EXPIRE,
     "tests fail": table.FAILS_WITHOUT_FAULT,
     "avoided follower": table.FOLLOWER,
-    "unasked node": table.UNASKED,
     "no load": table.NO_LOAD,
 }
 
@@ -59,7 +58,9 @@ def exemption(situation: Situation) -> Excuse | None:
             is_suspect = situation.is_overdue or situation.was_cure
             return None if is_suspect else Excuse(table.RESTARTED, line, nodes)
         case Untestable():
-            return Excuse(_OF_FINDINGS[situation.finding], situation.line, situation.names)
+            # A stored run can have a finding that only an earlier release has exempted.
+            row = _OF_FINDINGS.get(situation.finding)
+            return Excuse(row, situation.line, situation.names) if row else None
 
 
 def excuse_for_stress_run(situation: Situation, subject: str) -> Excused | None:

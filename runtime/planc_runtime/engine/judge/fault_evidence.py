@@ -20,7 +20,7 @@ from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.fault_summary import FaultSummary
-from planc_vocabulary.faults import FREEZING, HEALED_BY_START
+from planc_vocabulary.faults import CRASHES, FREEZING, HEALED_BY_START
 from planc_vocabulary.phrases import first_few
 from planc_vocabulary.result_kinds import Routine
 from planc_vocabulary.windowed_properties import OF_SESSIONS
@@ -48,6 +48,7 @@ def faults_of(
             restarts=each.kind in HEALED_BY_START,
             alone=all(target in lone_nodes for target in each.targets),
             line=each.line,
+            crashes=each.kind in CRASHES,
         )
         for each in records
         if each.hold is not InjectionStatus.SKIPPED and each.kind != "start"
@@ -68,8 +69,7 @@ def durable_across(
     if unspanned := evidence.unspanned(faults):
         return _inconclusive(verdict, _not_read_back(unspanned[0], evidence))
     if early := evidence.premature(faults):
-        reason = f"no write had been acknowledged before {early}, so it had nothing to lose"
-        return _inconclusive(verdict, f"{reason}: inject it later, or write first")
+        return _inconclusive(verdict, _nothing_to_lose(early))
     return verdict
 
 
@@ -100,9 +100,12 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
         threats = [fault for fault in restarts if evidence.threatens(fault)]
         tested = {fault.line for fault in threats if evidence.spans(fault, healed=False)}
         untested = [fault for fault in threats if fault.line not in tested]
-        return (
-            _inconclusive(verdict, _not_read_back(untested[0], evidence)) if untested else verdict
-        )
+        if untested:
+            return _inconclusive(verdict, _not_read_back(untested[0], evidence))
+        early = evidence.premature(faults)
+        if early and early.crashes:
+            return _inconclusive(verdict, _nothing_to_lose(early))
+        return verdict
     if prop in OF_SESSIONS:
         # A restart after the last response is no part of the history.
         last = max((o.invoked for o in normalize_history(history) if o.served), default=0.0)
@@ -192,6 +195,11 @@ def _not_read_back(fault: Fault, evidence: Evidence) -> str:
     else:
         fix = "write a key before the fault, do not overwrite it, and read it afterwards"
     return f"nothing that was acknowledged before {fault} was read back after it: {fix}"
+
+
+def _nothing_to_lose(fault: Fault) -> str:
+    reason = f"no write had been acknowledged before {fault}, so it had nothing to lose"
+    return f"{reason}: inject it later, or write first"
 
 
 def _inconclusive(verdict: Verdict, reason: str) -> Verdict:

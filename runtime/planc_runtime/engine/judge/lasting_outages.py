@@ -7,7 +7,10 @@ from planc_vocabulary.result_kinds import ResultKind
 _AFTER_FAULTS = "requests that worked before the faults work again after them"
 _AFTER_OVERLAPS = "the service works again after requests have overlapped"
 _SEND_EARLIER = "inject the first fault later, or give the operation a larger share of the `mix`"
-_ASK_EARLIER = "give the workload a client for each node, and let it run before the first fault"
+_PROVE_THE_NODE = (
+    "give the workload a client for each node, and let it run before the first fault",
+    "if followers answer so by design, declare `role leader` in the service",
+)
 _LOG_IN = "let planc log in, with a line such as `auth call account.log_in()` in the client"
 _RESTART_LATER = "leave more time between the two faults, or test the first one alone"
 
@@ -16,8 +19,8 @@ def judge_outage(outage: Unserved) -> Verdict:
     """It is a failure, unless something else than the service may explain it."""
     result, measured, evidence = Result.FAILED, outage.symptom, list(outage.advice)
     if outage.is_unasked:
-        result, evidence = Result.INCONCLUSIVE, [_ASK_EARLIER]
-        measured += "; no client asked that node before the fault, so it may never have worked"
+        result, evidence = Result.INCONCLUSIVE, list(_PROVE_THE_NODE)
+        measured += "; that node had not served it before the fault, so it may never have worked"
     elif outage.is_untried:
         result, evidence = Result.INCONCLUSIVE, [_SEND_EARLIER]
         measured += "; it was first sent after a fault, so it may never have worked"

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from planc_runtime.engine.loads.aim import Aim
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
 from planc_runtime.engine.loads.load_spec_builder import load_spec
-from planc_runtime.engine.loads.policy import LoadPolicy, gets_stress_clients, repeats_keys
+from planc_runtime.engine.loads.policy import LoadPolicy, repeats_keys
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -24,7 +24,7 @@ from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.stress.scheduler import ClumpSender
 from planc_vocabulary import limits
 from planc_vocabulary.scenario_facts import Feature
-from planc_vocabulary.scenario_runs import STRESS_CLIENTS, Run, has_sides
+from planc_vocabulary.scenario_runs import Run, default_clients, has_sides
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -47,7 +47,6 @@ class PlannedLoad(NamedTuple):
     """Whether the plan steers its writes, which needs all clients in one process."""
     watches_sides: bool
     """Whether it is recorded how faults divide its nodes."""
-    adds_clients: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,11 +70,13 @@ class LoadPlanner:
     def plan(self, workload: Workload, order: LoadOrder, endpoints: int) -> PlannedLoad:
         """Return what will be sent to a number of endpoints. Raises CannotRun if it is too much."""
         declared, seconds = self.declared(workload, order.rate), order.seconds
+        if workload.clients is None and self._may_add_clients():
+            is_counted = workload.operations is not None
+            declared = replace(declared, clients=default_clients(endpoints, is_counted=is_counted))
         _check_limits(declared, None if order.may_end_early else seconds)
         facts, is_stress = self.config.declaration.facts, self.config.run is Run.STRESS
         has_property = bool(facts.properties) or Feature.DURABILITY in facts.features
-        adds_clients = is_stress and gets_stress_clients(workload, facts)
-        clients = STRESS_CLIENTS if adds_clients else declared.clients
+        clients = declared.clients
         sender: Sender = self._clumps(workload, order) if is_stress else AS_DECLARED
         if is_aimed := self._is_aimed(declared, seconds):
             sender = self.aim.sender(workload.client, declared)
@@ -94,7 +95,12 @@ class LoadPlanner:
             pairs_only=is_stress and self.config.pairs_only,
             allows_side_probes=is_stress and watches_sides and may_log_in,
         )
-        return PlannedLoad(spec, sender, is_aimed, watches_sides, adds_clients)
+        return PlannedLoad(spec, sender, is_aimed, watches_sides)
+
+    def _may_add_clients(self) -> bool:
+        """A running system gets more load only if the plan asks for races, with `stress on`."""
+        facts, is_stress = self.config.declaration.facts, self.config.run is Run.STRESS
+        return not self.notes.is_running_system or (is_stress and bool(facts.properties))
 
     def _clumps(self, workload: Workload, order: LoadOrder) -> ClumpSender:
         rng, stream = self.config.rng, self.policy.stream_of(workload)

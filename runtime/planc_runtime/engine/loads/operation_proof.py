@@ -49,7 +49,7 @@ _WATCHED = 30.0
 
 
 def proves_operations(config: ScenarioConfig) -> bool:
-    """Return whether the check applies. It does not if the plan itself says what errors mean.
+    """Return whether the check applies. It does not if the plan demands that everything fails.
 
     Without a fault there is nothing to blame wrongly, and a load may be meant to be refused.
     """
@@ -173,7 +173,9 @@ class OperationProof:
         if any(each.at < first_fault and not each.cause for each in self._exits.all):
             return []  # The system has failed by itself, which explains its errors.
         found = self._search.unproven(self._phases.workloads, self._oplog.history, first_fault)
-        return [each for each in found if not self._has_worked_in_a_call(each)]
+        facts = self._config.declaration.facts
+        needed = (each for each in found if not facts.demands_errors(each.workload.name, each.name))
+        return [each for each in needed if not self._has_worked_in_a_call(each)]
 
     def _has_worked_in_a_call(self, unproven: Unproven) -> bool:
         """A later call counts, because `after ready` may succeed where the load cannot.

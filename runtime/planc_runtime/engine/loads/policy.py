@@ -22,7 +22,6 @@ from planc_runtime.workloads.fault_state import Disturbance, FaultState
 from planc_runtime.workloads.spec import IN_TURN, LoadSpec
 from planc_vocabulary.faults import HEALED_BY_START, HEALING_FAULTS, INTERRUPTING
 from planc_vocabulary.load_rules import rules_for
-from planc_vocabulary.scenario_facts import Facts
 
 _CLOSED_LOOP_OPERATIONS = 1000
 """The number of operations that is assumed if neither a rate nor a limit gives it."""
@@ -73,11 +72,6 @@ class LoadPolicy:
             len(restarts) + sum(each.record.end is not None for each in restarts),
             tuple(self._upcoming),
         )
-
-
-def gets_stress_clients(workload: Workload, facts: Facts) -> bool:
-    """A counted load is a script, which may rely on the order of its requests."""
-    return bool(facts.properties) and workload.clients is None and workload.operations is None
 
 
 def _first_disturbance(actions: Sequence[Action]) -> Action | None:

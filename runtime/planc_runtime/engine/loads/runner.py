@@ -114,7 +114,6 @@ class LoadRunner:
         spec, seconds = planned.spec, order.seconds
         if seconds is None and spec.limit and spec.rate and spec.rate.end > 0:
             self.context.allow_time(spec.rate.when(spec.limit))
-        self.recorder.notes.has_added_clients |= planned.adds_clients
         parts = 1 if planned.is_aimed else self._processes(workload, spec.clients)
         share = self._share(workload, planned, nodes, endpoints, parts)
         await self.faults.extend_to_new_hosts()

@@ -361,7 +361,6 @@ class Comparable:
     errors: tuple[tuple[str, int], ...]
     outages: tuple[tuple[str, str | None, Excused], ...]
     is_partial: bool
-    has_added_clients: bool
     is_running_system: bool
 
 

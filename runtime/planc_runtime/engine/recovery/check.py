@@ -92,7 +92,6 @@ class Recovery:
             await self._check_loads()
         nodes, may_ask = self.restarted_nodes, not self.recorder.is_decided
         await nodes.examine(may_ask=may_ask, given_up=self.recorder.notes.given_up)
-        self.lasting_errors.leave_out_unasked()
         self.recorder.remark(*nodes.remarks())
         await self.claims.after_probes()
         return list(nodes.observed())

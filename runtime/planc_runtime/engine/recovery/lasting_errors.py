@@ -5,7 +5,7 @@ Errors violate no property of a history, so every check may pass on a store that
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 
 from planc_runtime.engine.clients.answers import (
     Answer,
@@ -26,7 +26,6 @@ from planc_runtime.engine.record.recovery import (
     Situation,
     SuspectOperation,
     Unserved,
-    Untestable,
 )
 from planc_runtime.engine.recovery.circumstances import (
     Circumstances,
@@ -72,24 +71,11 @@ class LastingErrors:
     circumstances: Circumstances
     probes: Probes
     wait_ready: WaitReady
-    _unprobed: list[tuple[Suspect, LoadEnding]] = field(default_factory=list)
-    """The operations of unasked nodes, for which nothing shows whether a follower serves them."""
 
     async def check(self, workloads: Sequence[Workload]) -> None:
         """Record the outage of each workload that has not recovered, and is not exempt."""
         endings = [ending for each in workloads if (ending := self._ending(each))]
         await self.probe({each: list(self._suspects(each)) for each in endings})
-
-    def leave_out_unasked(self) -> None:
-        """Record what the unasked nodes have not served, neither to the plan nor to a probe."""
-        unserved: dict[str, dict[str, None]] = {}
-        for suspect, ending in self._unprobed:
-            if self._is_unseen(suspect, ending, with_probes=True):
-                unserved.setdefault(suspect.nodes[0].display_name, {})[suspect.operation] = None
-        for node, operations in unserved.items():
-            if not self.recorder.has_failed:
-                subject = messages.subject_of(node, list(operations))
-                self.circumstances.leave_unchecked(Untestable("unasked node", node), subject)
 
     async def probe(self, suspects: Mapping[LoadEnding, Sequence[Suspect]]) -> None:
         """Probe the suspects of some workloads, and record the outages that last."""
@@ -107,8 +93,12 @@ class LastingErrors:
         everyone = [*suspects[ending] for ending in endings]
         self.recorder.notes.awaited |= {each.workload.name for each in everyone if each.ends_badly}
         schedule, since = self.probes.retries.default, self._awaited_since(everyone, began)
+        followers = {e for ending in endings for e in suspects[ending] if ending.may_follow(e)}
         outages = await self.probes.outages(
-            everyone, schedule, since=since, is_final=self._is_exempt
+            everyone,
+            schedule,
+            since=since,
+            is_final=lambda outage: outage.suspect in followers or self._is_exempt(outage),
         )
         outages = await self._after_slow_starts(outages)
         for ending in endings:
@@ -240,7 +230,7 @@ class LastingErrors:
         ]
         yield from found
         yield from self._on_probation(self._samples(proven, ending, others_work=works), ending)
-        yield from self._unasked(proven, ending, others_work=works)
+        yield from self._unproven(proven, ending, others_work=works)
         history, client = self.oplog.history, ending.workload.client
         late = (answer_to(client, o) for o in history if o.invoked >= ending.recent)
         keys = damaged_keys(history, ending) if Answer.ERROR in late else []
@@ -280,33 +270,24 @@ class LastingErrors:
                 if not self._is_excused(each, ending, others_work=others_work):
                     yield each
 
-    def _unasked(
+    def _unproven(
         self, proven: Sequence[Suspect], ending: LoadEnding, *, others_work: bool
     ) -> Iterator[Suspect]:
-        """Yield what a node that had no request before its fault must serve, as the others do."""
+        """Yield what a node must serve as the others do, although it has not been seen to."""
         for whole in proven:
             if may_block(whole.workload.client, whole.operation):
                 continue
-            for each in ending.by_unasked_node(whole):
-                if not self._is_unseen(each, ending):
-                    continue
-                if not each.peers:
-                    self._unprobed.append((each, ending))
-                elif not self._is_excused(each, ending, others_work=others_work):
+            for each in ending.by_unproven_node(whole):
+                is_unseen = self._is_unseen(each, ending)
+                if is_unseen and not self._is_excused(each, ending, others_work=others_work):
                     yield each
 
-    def _is_unseen(
-        self, suspect: Suspect, ending: LoadEnding, *, with_probes: bool = False
-    ) -> bool:
+    def _is_unseen(self, suspect: Suspect, ending: LoadEnding) -> bool:
         """Return whether a suspect's nodes have not served its operation since the heal."""
         healed, cluster = ending.healing.healed_at, ending.workload.on.name
         client = ending.workload.client
-
-        def counts(o: Operation) -> bool:
-            return with_probes and is_served(ending.workload, o) if is_probe(o) else o.served
-
         return ending.healing.is_direct and not any(
-            o.invoked >= healed and o.f == suspect.operation and counts(o)
+            o.invoked >= healed and o.f == suspect.operation and o.served and not is_probe(o)
             for operations in (self.oplog.history.operations, *self.oplog.calls.values())
             for o in reversed(operations)
             if o.cluster == cluster and _is_at(o.node, suspect.nodes)
@@ -432,7 +413,7 @@ class LastingErrors:
                 measured,
                 advice,
                 is_untried=is_untried,
-                is_unasked=suspect.is_unasked,
+                is_unasked=suspect.is_unproven,
                 may_lack_session=outage.may_lack_session,
             )
             return suspect, self.with_replies(seen, outage, outages, since)

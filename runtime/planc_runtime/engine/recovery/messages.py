@@ -32,7 +32,7 @@ def still_failing_without(outage: Outage, absent: Sequence[ClusterNode], seconds
 def errors_after(suspect: Suspect, healed: float) -> list[str]:
     """Describe the requests after the heal in one line, or in none if none got an error."""
     since = [each for each in suspect.requests if each.invoked >= healed]
-    if suspect.is_unasked:
+    if suspect.is_unproven:
         since = [each for each in since if suspect.nodes[0].received(each)]
     if Answer.ERROR not in answers_to(suspect.workload, since):
         return []

@@ -36,7 +36,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, kind_of
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import REFUSED, UNANSWERED, ReplyClass
+from planc_runtime.interfaces.reply_class import BUSY_STATUSES, REFUSED, UNANSWERED, ReplyClass
 from planc_runtime.plan.declarations.entities import Client, Workload
 
 _MOST_TERMS = 2
@@ -61,8 +61,8 @@ class Suspect:
     """True if all its requests read the same key."""
     is_of_node: bool = False
     """True if its node is one of several, so that it may refer a request to another."""
-    is_unasked: bool = False
-    """True if its node got no request before the faults, so that it may never have served."""
+    is_unproven: bool = False
+    """True if its node has not served the operation before the faults, and may never have."""
     needs_success: bool = False
     """True until a probe succeeds, if its requests were rarely declined before the faults."""
     may_be_refused: bool = False
@@ -112,6 +112,12 @@ def is_declined(client: Client, operation: str, found: ReplyClass) -> bool:
     is_refused = found in REFUSED and not is_read_only(client, operation)
     is_turned_down = is_refused or found is ReplyClass.REDIRECTED
     return is_turned_down and answer_of(client, operation, found) is Answer.SERVED
+
+
+def _is_refused(request: Operation) -> bool:
+    """Return whether a node has answered that it does not take a request, as a follower does."""
+    is_definite = request.outcome is Outcome.FAIL and request.reply_class not in UNANSWERED
+    return is_definite or request.code in BUSY_STATUSES
 
 
 def _ends_declined(workload: Workload, requests: Sequence[Operation], count: int) -> bool:
@@ -273,36 +279,34 @@ class LoadEnding:
             if each.nodes[0] in hit and is_served(self.workload, last):
                 yield each
 
-    def by_unasked_node(self, whole: Suspect) -> Iterator[Suspect]:
-        """Yield an operation for each target of a fault that got no request until then.
+    def by_unproven_node(self, whole: Suspect) -> Iterator[Suspect]:
+        """Yield an operation for each node that had only errors for it before the faults, and for
+        each target of a fault that got no request until then.
 
         It yields nothing if the load avoids followers, or has shown that they refuse the operation.
         """
-        if self.workload.client.route == "leader" or any(
-            map(self._has_followers, self._undisturbed(whole))
-        ):
+        before, later = self._undisturbed(whole)
+        if self.workload.client.route == "leader" or any(map(self._has_refusers, (before, later))):
             return
-        asked = {o.node for each in self.by_operation.values() for o in self._before(each)}
         # The clients of a balancer know no node by its name.
         if len(self.nodes) < 2 or not all(each.node for each in whole.requests):
             return
-        for node in self._targets():
-            if node.name not in asked:
-                sent = [each for each in whole.requests if node.received(each)]
-                own = Suspect(
-                    self.workload, whole.operation, [node], sent or whole.requests, whole.tolerance
-                )
-                own.is_of_node = own.is_unasked = True
-                own.peers = self._comparable(node, whole)
-                yield own
+        asked = {o.node for each in self.by_operation.values() for o in self._before(each)}
+        unasked = {each.name for each in self._targets()} - asked
+        failing = {each.node for each in before} - self._serving(before)
+        serving = self._serving([*before, *later])
+        for node in (each for each in self.nodes if each.name in failing | unasked):
+            sent = [each for each in whole.requests if node.received(each)]
+            own = Suspect(
+                self.workload, whole.operation, [node], sent or whole.requests, whole.tolerance
+            )
+            own.is_of_node = own.is_unproven = True
+            own.peers = [each for each in self.nodes if each.name in serving]
+            yield own
 
-    def _comparable(self, node: ClusterNode, whole: Suspect) -> list[ClusterNode]:
-        """Return two or more nodes like one that have served in turn, so that some follow."""
-        alike = [e for e in self.nodes if e.service is node.service and e.spare == node.spare]
-        for requests in self._undisturbed(whole):
-            if len(serving := [each for each in alike if _has_served_in_turn(each, requests)]) > 1:
-                return serving
-        return []
+    def may_follow(self, suspect: Suspect) -> bool:
+        """Return whether a role may explain why a suspect's node has never served."""
+        return suspect.is_unproven and self.has_new_role(suspect)
 
     def _undisturbed(self, whole: Suspect) -> tuple[list[Operation], list[Operation]]:
         """Return the requests before the faults, and those after the heal to nodes without one."""
@@ -344,6 +348,12 @@ class LoadEnding:
         serving = self._serving(requests)
         return bool(serving) and any(each.node and each.node not in serving for each in requests)
 
+    def _has_refusers(self, requests: Sequence[Operation]) -> bool:
+        """Like `_has_followers`, but a node that only breaks down or hangs is no follower."""
+        return self._has_followers(
+            [each for each in requests if is_served(self.workload, each) or _is_refused(each)]
+        )
+
     def has_new_role(self, suspect: Suspect) -> bool:
         """Return whether a suspect's node has a role in which no node is known to have served."""
         node, since = suspect.nodes[0], self.healing.first_fault
@@ -382,7 +392,7 @@ class LoadEnding:
     def is_untried(self, suspect: Suspect) -> bool:
         """Return whether an operation has never worked, and was never sent without a fault."""
         is_known = suspect.is_of_key or suspect.has_worked or self._before(suspect.requests)
-        return suspect.is_unasked or not is_known
+        return suspect.is_unproven or not is_known
 
     def finds_nothing(self, suspect: Suspect) -> bool:
         """Return whether an operation has come to end in 404s that absent data may explain."""

@@ -116,8 +116,6 @@ class RunNotes:
     """True if a stress run has left something to the declared run."""
     results_before: dict[str, int] = field(default_factory=dict)
     """How many claims preceded the first step of each line. Virtual time cannot order them."""
-    has_added_clients: bool = False
-    """True if a stress run has sent some load with more clients than the plan has."""
     turned_away: int = 0
     """The requests that a working service refused as too many, or served too late."""
     errors: Counter[str] = field(default_factory=Counter)
@@ -164,7 +162,6 @@ class RunNotes:
             tuple(self.errors.items()),
             tuple((*key, excuse) for key, excuse in self.outages.items()),
             self.is_partial,
-            self.has_added_clients,
             self.is_running_system,
         )
 
@@ -176,6 +173,5 @@ class RunNotes:
             errors=Counter(dict(stored.errors)),
             outages={(workload, name): excuse for workload, name, excuse in stored.outages},
             is_partial=stored.is_partial,
-            has_added_clients=stored.has_added_clients,
             is_running_system=stored.is_running_system,
         )

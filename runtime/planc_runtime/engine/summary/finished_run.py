@@ -77,9 +77,7 @@ class FinishedRun:
             return False
         is_condition = self.notes.claims.get(found.line, Strength.CONDITION) is Strength.CONDITION
         relies_on_service = is_condition and found.kind in _OF_CONDITIONS
-        # A condition may rely on the plan's own load, as on the time that one client needs.
-        is_other_load = overloaded or self.notes.has_added_clients
-        return not (is_other_load and (relies_on_service or found.kind is ResultKind.FLOWS_STOPPED))
+        return not (overloaded and (relies_on_service or found.kind is ResultKind.FLOWS_STOPPED))
 
     def lacks_evidence(self, found: ExpectationSummary) -> bool:
         """Return whether an expectation missed only something that the other run may show."""

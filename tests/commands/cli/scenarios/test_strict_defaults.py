@@ -110,14 +110,15 @@ def test_a_declared_worker_starts(run, broken, line, verdict, nodes):
     assert (summary.verdict, len(summary.nodes)) == (verdict, nodes), summary.because
 
 
-def test_a_condition_may_rely_on_the_one_client_of_the_plan(run):
-    workload = "workload kv on stores {\n client kv\n mix read 50%, write 50%\n think 1s\n}"
-    body = "run kv for 30s\nexpect len(history) < 60\nexpect history is linearizable"
+@pytest.mark.parametrize(("line", "verdict"), [("", "failed"), ("clients 1", "passed")])
+@pytest.mark.parametrize("check", ["", "expect history is linearizable"])
+def test_a_condition_is_judged_with_the_same_clients_in_every_run(run, line, verdict, check):
+    settings = f" client kv\n mix read 50%, write 50%\n think 1s\n {line}"
+    body = f"run kv for 30s\nexpect len(history) < 60\n{check}"
 
-    summary = run("no", workload, body)
+    summary = run("no", f"workload kv on stores {{\n{settings}\n}}", body)
 
-    assert summary.verdict == "passed", summary.because
-    assert [each.name for each in summary.excuses] == ["overruled stress"]
+    assert (summary.verdict, summary.excuses) == (verdict, []), summary.because
 
 
 def test_an_allowed_outage_may_outlast_the_load(run):

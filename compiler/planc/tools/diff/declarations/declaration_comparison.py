@@ -28,7 +28,6 @@ from planc.tools.diff.declarations.state_machine_comparison import compare_trans
 from planc.tools.diff.normalization.spelled_defaults import without_defaults
 from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc.tools.diff.statements.block_comparison import compare_blocks
-from planc_vocabulary.scenario_runs import STRESS_CLIENTS
 
 EMPTY_SCOPE = Scope()
 CLIENT_TIMEOUT = 5.0
@@ -167,13 +166,12 @@ def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
 
 def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     name = f"`{new.name}`"
-    one, zero_duration, unlimited = ("=", "number", 1), ("=", "duration", 0), ("=", "number", inf)
+    zero_duration, unlimited = ("=", "duration", 0), ("=", "number", inf)
     load_caveat = stricter_edit_caveats.either(
         stricter_edit_caveats.longer_load, stricter_edit_caveats.heavier_load
     )
-    # A number in place of the default also applies to the stress run.
-    has_stress_clients = old.clients is None and old.operations is None
-    clients = ("=", "number", STRESS_CLIENTS) if has_stress_clients else one
+    side, load = (differ.old, old) if old.clients is None else (differ.new, new)
+    clients = ("=", "number", load.default_clients(side.declarations.get(load.cluster.key)))
     for field, more, default, caveat in (
         ("clients", STRONGER, clients, stricter_edit_caveats.heavier_load),
         ("think", WEAKER, zero_duration, stricter_edit_caveats.heavier_load),
