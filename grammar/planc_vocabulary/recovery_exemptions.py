@@ -164,12 +164,10 @@ NO_LOAD = Exemption(
 )
 NO_SESSION = Exemption(
     "no session",
-    "A repeated request gets 401 or 403, and may lack the session of the load's client. If the "
-    "load itself ends with errors, that is inconclusive.",
+    "planc resumes a flow that a fault has interrupted, and gets 401 or 403 without its cookies.",
     "planc lacks the session of the load's client",
     Scope.OPERATION,
-    _LOADS | {Checked.FLOW},
-    concerns=Has.FAULT | Has.STRESS,
+    frozenset({Checked.FLOW}),
 )
 RESULTS_EXPIRE = Exemption(
     "results expire",

@@ -178,16 +178,6 @@ EXAMPLES = {
         "",
         {"still the leader": replace(FAILOVER, traits="breaks=write leads=always")},
     ),
-    "no session": Example(
-        table.NO_SESSION,
-        replace(LOGGED_OUT, timeline="", after="restart store.n1"),
-        "on store was not checked: planc lacks the session of the load's client",
-        "",
-        {
-            "without cookies": RUINED.plus(traits="error=401"),
-            "another operation": RUINED.plus(traits="read_error=401", client="cookies"),
-        },
-    ),
 }
 
 
@@ -198,9 +188,13 @@ def project(tmp_path_factory):
 
 def test_each_exemption_has_an_example():
     """The simulator cannot run a test command. `test_unchecked_recovery` covers `no load`."""
-    covered = {each.exemption for each in EXAMPLES.values()} | {table.RESULTS_EXPIRE, table.NO_LOAD}
+    covered = {each.exemption for each in EXAMPLES.values()} | {table.NO_LOAD}
 
-    assert set(table.EXEMPTIONS) - covered == {table.FAILS_WITHOUT_FAULT}
+    assert set(table.EXEMPTIONS) - covered == {
+        table.FAILS_WITHOUT_FAULT,
+        table.NO_SESSION,
+        table.RESULTS_EXPIRE,
+    }
 
 
 @pytest.mark.parametrize("example", EXAMPLES.values(), ids=EXAMPLES)
@@ -266,11 +260,27 @@ def test_an_outage_that_only_a_later_restart_cures_is_inconclusive(project, chan
     assert "had restarted n1, so it may not recover by itself" in summary.because
 
 
-def test_a_load_that_stays_logged_out_is_inconclusive(project):
-    summary = LOGGED_OUT.run(project).summary
+@pytest.mark.parametrize(
+    "case",
+    [LOGGED_OUT, replace(LOGGED_OUT, timeline="", after="restart store.n1")],
+    ids=["during the load", "after the load"],
+)
+def test_a_load_that_stays_logged_out_is_inconclusive(project, case):
+    summary = case.run(project).summary
 
-    assert summary.verdict == "inconclusive", report(LOGGED_OUT, summary)
+    assert summary.verdict == "inconclusive", report(case, summary)
     assert "whether a new login would help" in summary.because
+
+
+@pytest.mark.parametrize(
+    "case",
+    [RUINED.plus(traits="error=401"), RUINED.plus(traits="read_error=401", client="cookies")],
+    ids=["without cookies", "another operation"],
+)
+def test_a_missing_session_explains_no_other_error(project, case):
+    summary = case.run(project).summary
+
+    assert has_not_recovered(summary), report(case, summary)
 
 
 def test_a_later_restart_does_not_excuse_errors_that_outlasted_the_bound(project):

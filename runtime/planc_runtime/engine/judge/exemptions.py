@@ -111,8 +111,6 @@ def _of_reply(reply: ProbeReply) -> Excuse | None:
         return Excuse(table.DEPENDS_ON_STATE)
     if reply.deposed:
         return Excuse(table.FOLLOWER, node=reply.deposed)
-    if reply.may_lack_session:
-        return Excuse(table.NO_SESSION)
     if reply.is_usual:
         return Excuse(table.USED_UP)
     if reply.upstream is not None:

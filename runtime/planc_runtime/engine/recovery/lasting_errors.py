@@ -384,7 +384,9 @@ class LastingErrors:
         for each in outages:
             requests, probes = self.requests_like(each.suspect), each.suspect.served_probes
             has_worked = any(is_served(each.suspect.workload, o) for o in requests)
-            if each.refusal and has_worked and not exemption(self.circumstances.of_outage(each)):
+            # A probe without a session is refused in a comparison run too, whatever the fault did.
+            is_comparable = has_worked and not each.may_lack_session
+            if each.refusal and is_comparable and not exemption(self.circumstances.of_outage(each)):
                 seen.data[IS_REFUSAL] = True
                 self.recorder.notes.refused.append(RefusedLoad(each.refusal, requests, probes))
 
@@ -425,7 +427,6 @@ class LastingErrors:
         reply = self.circumstances.of_outage(outage)
         return replace(
             reply,
-            may_lack_session=reply.may_lack_session and not ending.is_locked_out(outage.suspect),
             is_untried=ending.is_untried(outage.suspect),
             is_due_to_state=outage.is_due_to_state,
             deposed=self._deposed(ending) or in_new_role,

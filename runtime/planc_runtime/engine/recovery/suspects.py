@@ -256,12 +256,6 @@ class LoadEnding:
             return False
         return suspect.ends_badly and Answer.ERROR not in suspect.answers
 
-    def is_locked_out(self, suspect: Suspect) -> bool:
-        """Return whether the load's own clients, which had worked, now get only errors."""
-        since = [each for each in suspect.requests if each.invoked >= self.healing.healed_at]
-        errors = answers_to(self.workload, since[-STREAK:]).count(Answer.ERROR)
-        return errors == STREAK and self.has_mostly_worked(suspect)
-
     def probation_of(self, suspect: Suspect, now: float) -> Probation:
         node = suspect.nodes[0].name if suspect.peers else None
         requests, streak = self.by_operation[suspect.operation], suspect.tolerance.streak
