@@ -30,6 +30,7 @@ cluster c {
 }
 workload busy on c {
   client api
+  clients 1
   rate 20/s
   mix work 100%
 }

@@ -86,7 +86,7 @@ class LostData(Defect):
         start = self.now()
         stopped = await _kill_all(self.run)
         self._unsaved = False
-        self._erased |= self._written
+        self._erased = self._erased | self._written
         self._written.clear()
         try:
             await self._snapshots.restore()
@@ -105,11 +105,17 @@ class LostData(Defect):
             self._erased.discard(entry)
             if succeeded(reply):
                 self._written.add(entry)
-        if self.effects and _returned(request, reply, self._erased):
+
+    async def handle(self, request: InterceptedRequest) -> Reply:
+        erased = self._erased
+        reply = await super().handle(request)
+        # A read that was sent before an erasure may also have been answered before it.
+        if self.effects and erased is self._erased and _returned(request, reply, erased):
             self._failure = (
                 "a value was still there after the nodes' data directories had been erased, so "
                 "the system keeps its data elsewhere"
             )
+        return reply
 
     def neutralized(self) -> str:
         return self._failure

@@ -1,0 +1,21 @@
+"""The control `lost-data` doubts its effect only if a value has outlasted the erasure."""
+
+import pytest
+
+from acceptance.ground_truth.families.plans import REGISTER, plan
+from acceptance.ground_truth.runner import run_plan
+
+pytestmark = pytest.mark.process
+
+BODY = """run traffic for 2s { at 1s crash store.n1 for 200ms }
+  expect no acknowledged write is lost"""
+
+
+def test_a_read_that_was_answered_before_the_erasure_proves_nothing(tmp_path):
+    template = plan("crashing", REGISTER, "clients 16\n think 2ms\n keys 2 uniform", BODY)
+    text = template.replace("$behaviour", "healthy").replace("$expectations", "")
+
+    summary = run_plan(tmp_path, text, control="lost-data").summary
+
+    assert summary.verdict == "failed", summary.because
+    assert [each for each in summary.remarks if "may not have been applied" in each] == []
