@@ -7,12 +7,13 @@ from acceptance.ground_truth.runner import run_plan
 
 pytestmark = pytest.mark.process
 
-BODY = """run traffic for 2s { at 1s crash store.n1 for 200ms }
+BODY = """stress off
+  run traffic for 100ms { at 50ms crash store.n1 for 10ms }
   expect no acknowledged write is lost"""
 
 
 def test_a_read_that_was_answered_before_the_erasure_proves_nothing(tmp_path):
-    template = plan("crashing", REGISTER, "clients 16\n think 2ms\n keys 2 uniform", BODY)
+    template = plan("register", REGISTER, "clients 16\n mix read 90%, write 10%", BODY)
     text = template.replace("$behaviour", "healthy").replace("$expectations", "")
 
     summary = run_plan(tmp_path, text, control="lost-data").summary
