@@ -242,7 +242,7 @@ NODES = {
     "healthy canary": ("healthy", PAGES, CANARY, "passed", "after its change of version"),
     "broken canary": ("bad_version", PAGES, CANARY, "failed", ""),
     "canary without a client": (
-        "bad_version", "rate 30/s\n mix page 100%", CANARY, "inconclusive",
+        "bad_version", "clients 1\n rate 30/s\n mix page 100%", CANARY, "inconclusive",
         "no request reached n2 while it ran this version",
     ),
 }  # fmt: skip
