@@ -287,7 +287,7 @@ class LoadEnding:
             return
         asked = {o.node for each in self.by_operation.values() for o in self._before(each)}
         unasked = {each.name for each in self._targets()} - asked
-        failing = {each.node for each in before} - self._serving(before)
+        failing = {o.node for o in before} - {o.node for o in self._answered(before)}
         serving = self._serving([*before, *later])
         for node in (each for each in self.nodes if each.name in failing | unasked):
             sent = [each for each in whole.requests if node.received(each)]
@@ -344,9 +344,10 @@ class LoadEnding:
 
     def _has_refusers(self, requests: Sequence[Operation]) -> bool:
         """Like `_has_followers`, but a node that only breaks down or hangs is no follower."""
-        return self._has_followers(
-            [each for each in requests if is_served(self.workload, each) or _is_refused(each)]
-        )
+        return self._has_followers(self._answered(requests))
+
+    def _answered(self, requests: Sequence[Operation]) -> list[Operation]:
+        return [each for each in requests if is_served(self.workload, each) or _is_refused(each)]
 
     def has_new_role(self, suspect: Suspect) -> bool:
         """Return whether a suspect's node has a role in which no node is known to have served."""

@@ -41,7 +41,7 @@ def _number(service: m.Service, port: str | None) -> int | None:
 def _workload(load: m.Workload, implied: m.Workload, side: Revision) -> m.Workload:
     keys = load.keys and (number_of(load.keys.count), load.keys.distribution, load.keys.name)
     is_default = {
-        # A system that planc has not started gets one client, so only that is always the default.
+        # Only a counted load has the same default on every backend.
         "clients": number_of(load.clients) == 1 and load.operations is not None,
         "keys": keys == (10, "uniform", None),
         "values": load.values is not None and load.values.form == "unique",
