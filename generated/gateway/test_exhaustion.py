@@ -46,6 +46,7 @@ readers = planc.workload(
     "readers",
     on=gate,
     client=gateway.archive,
+    clients=1,
     think=planc.quantity("50ms"),
     mix={"read": 1.0},
     keys=planc.keys(60, "sequential", name="papers"),

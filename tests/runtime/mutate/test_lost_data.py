@@ -12,7 +12,7 @@ BODY = """stress off
   expect no acknowledged write is lost"""
 
 
-def test_a_read_that_was_answered_before_the_erasure_proves_nothing(tmp_path):
+def test_a_read_that_was_answered_before_the_erasure_is_ignored(tmp_path):
     template = plan("register", REGISTER, "clients 16\n mix read 90%, write 10%", BODY)
     text = template.replace("$behaviour", "healthy").replace("$expectations", "")
 
