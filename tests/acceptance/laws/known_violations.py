@@ -8,6 +8,9 @@ from .variations import LAWS
 
 _ERRORS = Case(defect=Defect("500", since=1, until=3))
 _TWO_LOADS = replace(_ERRORS, after=("run traffic for 2s", "expect error rate < 1%"))
+_REFUSED_READS = Case(
+    defect=Defect("403", "read", since="restart"), faults=("at 2s crash n1 for 500ms",)
+)
 _FOLLOWER = Case(
     gateways=3,
     defect=Defect("503", "write", nodes=("n3",), since="restart"),
@@ -31,5 +34,11 @@ KNOWN = (
         "a-node-refuses-from-the-start",
         _FOLLOWER,
         defect=replace(_FOLLOWER.defect, since=0),
+    ),
+    _pair(
+        "worse-system",
+        "a-refusal-begins-without-a-fault",
+        _REFUSED_READS,
+        defect=replace(_REFUSED_READS.defect, since=1),
     ),
 )
