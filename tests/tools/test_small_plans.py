@@ -160,18 +160,26 @@ def with_traffic(*settings, at=" at 50/s"):
         (with_lines(SHORT, ["client kv over http on port 8000"]), []),
         (with_traffic("rate 50/s", at=""), ["neutral"]),
         (with_traffic("rate 90/s", at=""), ["weaker"]),
-        (with_traffic("clients 4"), ["weaker"]),
+        (with_traffic("clients 4"), ["neutral"]),
+        (with_traffic("clients 8"), ["weaker"]),
         (with_lines(SHORT, ["cluster store { nodes 3 of store }"]), ["weaker"]),
     ],
-    ids=range(8),
+    ids=range(9),
 )
 def test_shortening_a_plan_reports_only_what_it_loses(spelled, verdicts):
     assert changes(spelled, SHORT) == changes(spelled, SHARED) == verdicts
     assert len(changes(SHORT, spelled)) == len(verdicts)
 
 
-def test_one_client_is_weaker_than_the_default_with_its_stress_run():
+def test_one_client_is_weaker_than_the_default():
     assert changes(SHORT, with_traffic("clients 1")) == ["weaker"]
+
+
+def test_the_default_is_weaker_on_a_system_that_may_be_running():
+    own, running = "nodes 1 of server", '\n  nodes 1 of server\n  addresses "127.0.0.1:8000"\n'
+    old, new = (with_traffic(*each).replace(own, running) for each in (["clients 4"], []))
+
+    assert changes(old, new) == ["weaker"]
 
 
 def test_the_first_port_is_not_the_default_port():

@@ -164,14 +164,22 @@ def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
 # --- workloads ---
 
 
+def _default_clients(differ: Differ, old: m.Workload, new: m.Workload) -> int:
+    """Return the clients of the side without a `clients` line, so that no weakening is missed."""
+    if old.clients is None:
+        return old.default_clients(differ.old.declarations.get(old.cluster.key))
+    cluster = differ.new.declarations.get(new.cluster.key)
+    may_be_running = isinstance(cluster, m.Cluster) and (cluster.addresses or cluster.pods)
+    return 1 if may_be_running else new.default_clients(cluster)
+
+
 def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     name = f"`{new.name}`"
     zero_duration, unlimited = ("=", "duration", 0), ("=", "number", inf)
     load_caveat = stricter_edit_caveats.either(
         stricter_edit_caveats.longer_load, stricter_edit_caveats.heavier_load
     )
-    side, load = (differ.old, old) if old.clients is None else (differ.new, new)
-    clients = ("=", "number", load.default_clients(side.declarations.get(load.cluster.key)))
+    clients = ("=", "number", _default_clients(differ, old, new))
     for field, more, default, caveat in (
         ("clients", STRONGER, clients, stricter_edit_caveats.heavier_load),
         ("think", WEAKER, zero_duration, stricter_edit_caveats.heavier_load),
