@@ -275,6 +275,11 @@ class Cluster(Declaration):
     original: Reference | None = None
     """The plan's cluster of which this is a scenario's copy, perhaps with other parameters."""
 
+    @property
+    def may_be_running(self) -> bool:
+        """Whether a backend can test it as a system that planc has not started."""
+        return bool(self.addresses or self.pods)
+
     def node_called(self, name: str) -> str | None:
         """Return the name of a node as it runs. The only node of `as w` is both `w` and `w1`."""
         labels = (each.label for each in self.members if f"{each.label}1" == name)

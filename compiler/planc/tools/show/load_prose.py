@@ -121,5 +121,5 @@ def setup_of(plan: m.Plan, scenario: m.Scenario, facts: Facts) -> Setup:
             each.shared_ids and each.times in ("exactly once", "at most once") for each in appears
         ),
         may_stress=plan.stress_of(scenario) is not False,
-        may_be_shared=any(isinstance(e, m.Cluster) and (e.addresses or e.pods) for e in clusters),
+        may_be_shared=any(isinstance(e, m.Cluster) and e.may_be_running for e in clusters),
     )

@@ -86,6 +86,7 @@ class LostData(Defect):
         start = self.now()
         stopped = await _kill_all(self.run)
         self._unsaved = False
+        # A new set tells `handle` that an erasure has happened during a request.
         self._erased = self._erased | self._written
         self._written.clear()
         try:

@@ -169,7 +169,7 @@ def _default_clients(differ: Differ, old: m.Workload, new: m.Workload) -> int:
     if old.clients is None:
         return old.default_clients(differ.old.declarations.get(old.cluster.key))
     cluster = differ.new.declarations.get(new.cluster.key)
-    may_be_running = isinstance(cluster, m.Cluster) and (cluster.addresses or cluster.pods)
+    may_be_running = isinstance(cluster, m.Cluster) and cluster.may_be_running
     return 1 if may_be_running else new.default_clients(cluster)
 
 
