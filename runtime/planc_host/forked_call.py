@@ -18,10 +18,11 @@ from typing import IO, Any
 
 from planc_host.held_stops import is_stop_held
 from planc_host.system_calls.forks import fork_quietly
-from planc_host.system_calls.processes import KILL, STOP_SIGNALS
+from planc_host.system_calls.processes import KILL, STOP_SIGNALS, wait_for_pipe
 
 INTERRUPT = signal.SIGUSR1
 """A fork ignores the signals to its parent's group, so that each interrupt reaches it only once."""
+_SIGNAL_CHECK_INTERVAL = 0.2
 
 
 class ForkDied(Exception):
@@ -60,6 +61,13 @@ class _Channel:
         except pickle.UnpicklingError:
             raise EOFError from None
         return kind, content
+
+    def receive_interruptibly(self) -> tuple[_Kind, Any]:
+        """Also handle a signal that arrives just before the wait, or in another thread."""
+        # The two ends take turns, so no message waits in the buffer.
+        while not wait_for_pipe(self._incoming.fileno(), _SIGNAL_CHECK_INTERVAL):
+            pass
+        return self.receive()
 
     def answer(self, work: Callable[[], object]) -> None:
         try:
@@ -158,7 +166,7 @@ def _flush_output() -> None:
 def _serve(channel: _Channel) -> tuple[_Kind, Any] | None:
     """Answer the calls of the fork, and return its last message unless it has died."""
     with suppress(EOFError, BrokenPipeError):
-        while (message := channel.receive())[0] is _Kind.CALLS:
+        while (message := channel.receive_interruptibly())[0] is _Kind.CALLS:
             name, arguments = message[1]
             function = channel.shared[name] if isinstance(name, int) else name
             channel.answer(lambda: function(*arguments))  # noqa: B023

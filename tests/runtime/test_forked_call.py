@@ -73,3 +73,27 @@ def test_a_signal_to_both_processes_interrupts_the_fork_once():
         signal.signal(signal.SIGINT, before)
 
     assert interrupts == ["interrupted"]
+
+
+def test_a_signal_that_another_thread_takes_interrupts_the_fork():
+    reading, writing = os.pipe()
+
+    def take_signal():
+        os.read(reading, 1)
+        signal.pthread_kill(threading.get_ident(), signal.SIGINT)
+
+    def work():
+        os.write(writing, b".")
+        threading.Event().wait()
+
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+    thread = threading.Thread(target=take_signal)
+    thread.start()
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            call_in_fork(work)
+    finally:
+        thread.join()
+        signal.signal(signal.SIGINT, before)
+        os.close(reading)
+        os.close(writing)

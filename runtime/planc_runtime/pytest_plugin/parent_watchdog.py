@@ -76,6 +76,8 @@ def parent_is_gone() -> bool:
 
 
 def _watch(descriptor: int, grace_period: float) -> None:
+    # Python runs a handler only in the main thread, which sleeps on if this one takes the signal.
+    signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
     while os.read(descriptor, 1024):
         pass
     _PARENT_GONE.set()
