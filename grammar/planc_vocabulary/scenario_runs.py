@@ -25,6 +25,12 @@ def default_clients(nodes: int, *, is_counted: bool) -> int:
     return 1 if is_counted else max(_FEWEST_CLIENTS, nodes)
 
 
+def default_clients_of_running_system(facts: Facts, run: Run, *, is_counted: bool) -> int:
+    """Such a system gets more than one client only for races, and never more for more nodes."""
+    provokes_races = run is Run.STRESS and bool(facts.properties)
+    return default_clients(1, is_counted=is_counted) if provokes_races else 1
+
+
 def has_sides(facts: Facts) -> bool:
     """Return whether a scenario checks its history under a fault that may divide a cluster."""
     is_checked = bool(facts.properties) or Feature.DURABILITY in facts.features

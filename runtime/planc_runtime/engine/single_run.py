@@ -51,7 +51,7 @@ from planc_runtime.interfaces.backend import (
     Settings,
     World,
 )
-from planc_runtime.interfaces.targets import NamesSystems, SharesData
+from planc_runtime.interfaces.targets import NamesSystems, shares_data
 from planc_runtime.plan.declarations.entities import uses_compose
 from planc_runtime.plan.expressions.project_root import ProjectRoot
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -313,7 +313,7 @@ async def _run_in_world(
 ) -> None:
     config = replace(config, added=Counter(), errors=ErrorSamples())
     # Only the world knows whether it has adopted a release.
-    notes.is_running_system = isinstance(world, SharesData) and world.shares_data
+    notes.is_running_system = shares_data(world)
     notes.systems = world.running_systems if isinstance(world, NamesSystems) else ()
     if notes.is_running_system and not config.declaration.stress:
         config = replace(config, run=Run.DECLARED)

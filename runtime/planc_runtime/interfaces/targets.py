@@ -132,6 +132,10 @@ class SharesData(Protocol):
         """True for an adopted release and for addresses. It must not change during a scenario."""
 
 
+def shares_data(world: object) -> bool:
+    return isinstance(world, SharesData) and world.shares_data
+
+
 @runtime_checkable
 class NamesSystems(Protocol):
     """A world whose nodes outlive it, so that a later scenario can meet them again."""

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from planc_runtime.history.operation_kinds import CONNECT, is_stream_event, kind_of
-from planc_runtime.interfaces.targets import SharesData
+from planc_runtime.interfaces.targets import shares_data
 from planc_runtime.mutate.condition_gate import ANSWERS
 from planc_runtime.mutate.detection_requirement_types import Requirements
 from planc_runtime.mutate.run_interface import Run, injected_faults
@@ -51,22 +51,25 @@ def provoked_conditions(run: Run) -> dict[str, bool]:
 def _has_other_stress_run(run: Run) -> bool:
     """Return whether the defects that need an overlap are tried in a stress run, unlike this."""
     declaration = run.declaration
-    stress = not _is_running_system(run) if declaration.stress is None else declaration.stress
+    stress = not shares_data(run.world) if declaration.stress is None else declaration.stress
     runs = scenario_runs.runs_for(declaration.facts, stress=stress)
     return run.summary.run is scenario_runs.Run.DECLARED and scenario_runs.Run.STRESS in runs
 
 
-def _is_running_system(run: Run) -> bool:
-    return isinstance(run.world, SharesData) and run.world.shares_data
-
-
 def _races(workload: Workload, run: Run) -> bool:
     verbs = {each.meaning.verb for each in workload.sent.values()}
-    if workload.clients is None:
-        has_several = workload.operations is None and not _is_running_system(run)
-    else:
-        has_several = value_of(workload.clients, run.scope()) > 1
-    return has_several and not verbs <= READING_VERBS
+    return _fewest_clients(workload, run) > 1 and not verbs <= READING_VERBS
+
+
+def _fewest_clients(workload: Workload, run: Run) -> int:
+    if workload.clients is not None:
+        return int(value_of(workload.clients, run.scope()))
+    facts, is_counted = run.declaration.facts, workload.operations is not None
+    if shares_data(run.world):
+        return scenario_runs.default_clients_of_running_system(
+            facts, run.summary.run or scenario_runs.Run.DECLARED, is_counted=is_counted
+        )
+    return scenario_runs.default_clients(1, is_counted=is_counted)
 
 
 def _restarts_under_load(run: Run) -> bool:

@@ -28,7 +28,7 @@ from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.stopwatch import spends
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import HOST, CanExec
-from planc_runtime.interfaces.targets import SharesData
+from planc_runtime.interfaces.targets import shares_data
 from planc_runtime.plan.declarations.entities import Client
 from planc_runtime.plan.modules.library_loader import declared
 from planc_runtime.results.progress_messages import Phase
@@ -50,7 +50,7 @@ async def open_databases(clients: ClientFactory, *, is_only_user: bool = False) 
     if not isinstance(topology.world, CanExec):
         raise DatabaseError(f"the backend {topology.world.name} gives no access to databases")
     veto = None
-    if isinstance(topology.world, SharesData) and topology.world.shares_data:
+    if shares_data(topology.world):
         veto = "the system was running before this scenario"
     elif config.options.hold_fd is not None and not is_only_user:
         veto = "the cluster is held for other uses"

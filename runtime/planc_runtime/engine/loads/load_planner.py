@@ -24,7 +24,12 @@ from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.stress.scheduler import ClumpSender
 from planc_vocabulary import limits
 from planc_vocabulary.scenario_facts import Feature
-from planc_vocabulary.scenario_runs import Run, default_clients, has_sides
+from planc_vocabulary.scenario_runs import (
+    Run,
+    default_clients,
+    default_clients_of_running_system,
+    has_sides,
+)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -70,9 +75,8 @@ class LoadPlanner:
     def plan(self, workload: Workload, order: LoadOrder, endpoints: int) -> PlannedLoad:
         """Return what will be sent to a number of endpoints. Raises CannotRun if it is too much."""
         declared, seconds = self.declared(workload, order.rate), order.seconds
-        if workload.clients is None and self._may_add_clients():
-            is_counted = workload.operations is not None
-            declared = replace(declared, clients=default_clients(endpoints, is_counted=is_counted))
+        if workload.clients is None:
+            declared = replace(declared, clients=self._default_clients(workload, endpoints))
         _check_limits(declared, None if order.may_end_early else seconds)
         facts, is_stress = self.config.declaration.facts, self.config.run is Run.STRESS
         has_property = bool(facts.properties) or Feature.DURABILITY in facts.features
@@ -97,10 +101,11 @@ class LoadPlanner:
         )
         return PlannedLoad(spec, sender, is_aimed, watches_sides)
 
-    def _may_add_clients(self) -> bool:
-        """A running system gets more load only if the plan asks for races, with `stress on`."""
-        facts, is_stress = self.config.declaration.facts, self.config.run is Run.STRESS
-        return not self.notes.is_running_system or (is_stress and bool(facts.properties))
+    def _default_clients(self, workload: Workload, endpoints: int) -> int:
+        facts, is_counted = self.config.declaration.facts, workload.operations is not None
+        if self.notes.is_running_system:
+            return default_clients_of_running_system(facts, self.config.run, is_counted=is_counted)
+        return default_clients(endpoints, is_counted=is_counted)
 
     def _clumps(self, workload: Workload, order: LoadOrder) -> ClumpSender:
         rng, stream = self.config.rng, self.policy.stream_of(workload)

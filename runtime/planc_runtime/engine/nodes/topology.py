@@ -11,7 +11,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.faults.reply_cuts import ReplyCuts
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.interfaces.targets import SharesData
+from planc_runtime.interfaces.targets import shares_data
 from planc_vocabulary.cluster_tag import ClusterTag
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
@@ -56,7 +56,7 @@ class Topology:
     """The branches of the scenario that have a statement which may start a node."""
 
     def __post_init__(self) -> None:
-        if self.has_earlier_data or (isinstance(self.world, SharesData) and self.world.shares_data):
+        if self.has_earlier_data or shares_data(self.world):
             # It must not depend on the seed, because a replay needs fresh keys too.
             self.key_suffix = f"-{os.urandom(4).hex()}"
 
