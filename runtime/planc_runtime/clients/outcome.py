@@ -207,6 +207,11 @@ def _absent(operation: OperationSpec, outcome: Outcome, fields: dict[str, Any]) 
             return None
     except LookupError, TypeError, ValueError:
         return None
+    # A condition for any error, such as `code != 200`, must not turn a 500 into an answer.
+    if outcome is not Outcome.OK and (status := fields.get("status")) is not None:
+        may_be_absent = class_of_status(status, Outcome.FAIL) is ReplyClass.NOT_FOUND
+        if not may_be_absent and _holds_for(_ANY_ERROR, condition, fields, fields):
+            return None
     return declared_absence(operation, outcome, fields)
 
 

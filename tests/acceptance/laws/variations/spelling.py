@@ -123,6 +123,14 @@ def needless_fails_when(rng: Random) -> Cases:
     return case, replace(case, client_lines=(line,))
 
 
+def needless_absent_when(rng: Random) -> Cases:
+    """A healthy service has no other error than 404, so the condition names just that."""
+    case = rng.choice((problems.errors, problems.outage, problems.lasting_errors))(rng)
+    case = replace(case, protocol="http").with_defect(effect=rng.choice(problems.STATUSES))
+    wide = rng.choice(("absent when code != 200", "absent when code >= 400"))
+    return replace(case, client_lines=("absent on 404",)), replace(case, client_lines=(wide,))
+
+
 def needless_unknown_when(rng: Random) -> Cases:
     case = replace(problems.broken_or_healthy(rng), protocol="http")
     return case, replace(case, client_lines=("unknown when code >= 500",))
@@ -172,6 +180,7 @@ LAW = Law(
         needless_block,
         loop,
         needless_fails_when,
+        needless_absent_when,
         needless_unknown_when,
         flow_of_one_call,
         order_of_checks,
