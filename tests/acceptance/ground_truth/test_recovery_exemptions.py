@@ -19,6 +19,7 @@ PAIR = Case("breaks=all", nodes=2)
 APP = Case("backend=reconnects", timeline="", db="breaks=all")
 FAILOVER = Case("breaks=write leads=once", nodes=2, service=ROLES, targets="leader(store)")
 QUEUE = Case(client='enqueue(v) POST "/enqueue/q" json { value: v }', mix="read 50%, enqueue 50%")
+EMPTY_QUEUE = Case(client='dequeue() POST "/dequeue/q"', mix="read 50%, dequeue 50%")
 EXPORTS = Case(client='export() POST "/export"', mix="read 40%, write 40%, export 20%")
 PAGES = Case(
     client='page(k) GET "/page/{k}"\n  home() GET "/page"',
@@ -117,7 +118,7 @@ EXAMPLES = {
     ),
     "never worked": Example(
         table.NEVER_WORKED,
-        EXPORTS,
+        EXPORTS.plus(after="expect error rate of export == 100%"),
         "recovery of `export` on store was not checked: "
         "it never worked, or it also fails without a fault",
         "",
@@ -142,8 +143,8 @@ EXAMPLES = {
     ),
     "depends on the state": Example(
         table.DEPENDS_ON_STATE,
-        QUEUE.plus(traits="breaks=enqueue error=429 noise=random:50"),
-        "recovery of `enqueue` on store was not checked: "
+        EMPTY_QUEUE.plus(traits="breaks=dequeue error=hang"),
+        "recovery of `dequeue` on store was not checked: "
         "it may block or be refused in a healthy service",
         "",
         {
@@ -225,6 +226,26 @@ def test_an_exemption_is_no_wider_than_its_cause(project, case, capsys):
     assert has_not_recovered(summary), report(case, summary)
     main(["show", str(project / "plans/cell.plan")])
     assert f"checks    {WORKS_AGAIN}: " in capsys.readouterr().out
+
+
+UNTESTED = {
+    "export": EXPORTS,
+    "enqueue": QUEUE.plus(traits="breaks=enqueue error=429 noise=random:50"),
+    "write": Case("key_quota=2 error=403", timeline="at 2s pause store.n1 for 1s"),
+}
+
+
+@pytest.mark.parametrize("operation", UNTESTED)
+def test_what_worked_neither_before_nor_after_a_fault_needs_an_allow(project, operation):
+    case, line = UNTESTED[operation], f"allow outage of {operation} on traffic"
+
+    summary = case.run(project).summary
+    allowed = case.plus(after=f'{line} "intended"').run(project).summary
+
+    assert summary.verdict == "inconclusive", report(case, summary)
+    assert "did not work reliably before the first fault" in summary.because
+    assert any(line in text for each in summary.expectations for text in each.evidence)
+    assert allowed.verdict == "passed", report(case, allowed)
 
 
 def test_results_that_expire_excuse_only_the_interrupted_flows(tmp_path):

@@ -409,7 +409,7 @@ PAUSED = Case(timeline="at 2s pause n1 for 1s", after="expect ready(store)")
 
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("error", [403, 429, 507])
-@pytest.mark.parametrize("quota", ["breaks=write quota=30", "key_quota=8", "key_quota=3"])
+@pytest.mark.parametrize("quota", ["breaks=write quota=30", "key_quota=8"])
 @pytest.mark.parametrize(
     "change",
     [{}, {"stress": "on"}, {"protocol": "flow"}],
@@ -419,10 +419,13 @@ def test_a_quota_is_no_outage(project, error, quota, change):
     check(project, "rate limiter", replace(PAUSED, traits=f"{quota} error={error}", **change))
 
 
-def test_a_quota_that_a_flow_has_used_up_before_the_heal(project):
+def test_a_quota_that_a_flow_has_used_up_before_the_fault_is_no_evidence(project):
     case = replace(PAUSED, traits="breaks=write quota=10 error=429", protocol="flow")
 
-    check(project, "rate limiter", case)
+    summary = case.run(project).summary
+
+    assert summary.verdict == "inconclusive", report(case, summary)
+    assert "did not work reliably before the first fault" in summary.because
 
 
 @pytest.mark.parametrize("traits", ["quota=70", "limit=5", "noise=random:30"])

@@ -8,14 +8,6 @@ from .variations import LAWS
 
 _ERRORS = Case(defect=Defect("500", since=1, until=3))
 _TWO_LOADS = replace(_ERRORS, after=("run traffic for 2s", "expect error rate < 1%"))
-_REFUSED_READS = Case(
-    defect=Defect("403", "read", since="restart"), faults=("at 2s crash n1 for 500ms",)
-)
-_FOLLOWER = Case(
-    gateways=3,
-    defect=Defect("503", "write", nodes=("n3",), since="restart"),
-    faults=("at 2s crash n3 for 500ms",),
-)
 
 
 def _pair(law: str, kind: str, first: Case, **changes: object) -> Pair:
@@ -28,17 +20,5 @@ KNOWN = (
         "a-measure-hides-the-load-before-it",
         _TWO_LOADS,
         after=("expect p50 latency < 1h", *_TWO_LOADS.after),
-    ),
-    _pair(
-        "worse-system",
-        "a-node-refuses-from-the-start",
-        _FOLLOWER,
-        defect=replace(_FOLLOWER.defect, since=0),
-    ),
-    _pair(
-        "worse-system",
-        "a-refusal-begins-without-a-fault",
-        _REFUSED_READS,
-        defect=replace(_REFUSED_READS.defect, since=1),
     ),
 )

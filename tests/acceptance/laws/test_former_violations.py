@@ -16,6 +16,16 @@ pytestmark = pytest.mark.process
 
 _CRASH_N1, _CRASH_N3 = ("at 2s crash n1 for 500ms",), ("at 2s crash n3 for 500ms",)
 _FOLLOWER = Case(gateways=3, defect=Defect("500", "write", nodes=("n3",), since="restart"))
+_REFUSED_READS = Case(defect=Defect("403", "read", since="restart"), faults=_CRASH_N1)
+_ABSENT = Case(defect=Defect("500", "read", since=1, until=3), after=("expect error rate < 1%",))
+_PUBLISHING = Case(
+    systems.STREAMS,
+    "websocket",
+    gateways=3,
+    defect=Defect("503", "publish", since="restart"),
+    faults=("at 1s crash n2 for 500ms",),
+)
+_ONE_COUNTER = Defect("resets", "increment", key=0, since="restart")
 _ONE_KEY = Defect("500", "read", key=0, since="restart")
 _QUEUE = Case(systems.QUEUE, defect=Defect("500", "enqueue", since="restart"), faults=_CRASH_N1)
 
@@ -37,11 +47,50 @@ FORMER = (
         Case(systems.SET, gateways=1, defect=_ONE_KEY, faults=_CRASH_N1),
         gateways=3,
     ),
+    *(
+        _pair(
+            "worse-system",
+            f"a-node-answers-{status}-from-the-start",
+            replace(_FOLLOWER, faults=_CRASH_N3).with_defect(effect=status),
+            defect=replace(_FOLLOWER.defect, effect=status, since=0),
+        )
+        for status in ("500", "503", "403")
+    ),
     _pair(
         "worse-system",
-        "a-node-is-broken-from-the-start",
-        replace(_FOLLOWER, faults=_CRASH_N3),
-        defect=replace(_FOLLOWER.defect, since=0),
+        "a-refusal-begins-before-the-fault",
+        _REFUSED_READS,
+        defect=replace(_REFUSED_READS.defect, since=1),
+    ),
+    _pair(
+        "worse-system",
+        "a-change-that-depends-on-state-never-works",
+        _QUEUE.with_defect(effect="403"),
+        defect=replace(_QUEUE.defect, effect="403", since=0),
+    ),
+    _pair(
+        "moved-defect",
+        "one-key-takes-no-change",
+        Case(systems.COUNTER, "flow", gateways=3, defect=_ONE_COUNTER, faults=_CRASH_N1, seed=801),
+        gateways=1,
+    ),
+    _pair(
+        "moved-defect",
+        "reads-end-in-conflicts",
+        _REFUSED_READS,
+        defect=replace(_REFUSED_READS.defect, effect="409"),
+    ),
+    _pair(
+        "moved-defect",
+        "a-stream-closes-at-once",
+        _PUBLISHING,
+        defect=replace(_PUBLISHING.defect, operation="feed"),
+    ),
+    _pair(
+        "spelling",
+        "absent-when-holds-for-any-error",
+        _ABSENT,
+        client_lines=("absent when code != 200",),
     ),
     _pair(
         "moved-defect",

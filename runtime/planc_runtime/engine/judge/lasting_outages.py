@@ -11,6 +11,14 @@ _PROVE_THE_NODE = (
     "give the workload a client for each node, and let it run before the first fault",
     "if followers answer so by design, declare `role leader` in the service",
 )
+_NAME_THE_NODES = (
+    "if followers answer so by design, declare `role leader` in the service, or name the other "
+    "nodes in the workload's `nodes`"
+)
+_MAKE_IT_WORK = (
+    "if the load uses something up, raise that limit; if the service declines such requests, name "
+    "its answer with `fails when`"
+)
 _LOG_IN = "let planc log in, with a line such as `auth call account.log_in()` in the client"
 _RESTART_LATER = "leave more time between the two faults, or test the first one alone"
 
@@ -18,7 +26,13 @@ _RESTART_LATER = "leave more time between the two faults, or test the first one 
 def judge_outage(outage: Unserved) -> Verdict:
     """It is a failure, unless something else than the service may explain it."""
     result, measured, evidence = Result.FAILED, outage.symptom, list(outage.advice)
-    if outage.is_unasked:
+    if outage.was_unreliable:
+        result = Result.INCONCLUSIVE
+        evidence.insert(0, _NAME_THE_NODES if outage.is_unasked else _MAKE_IT_WORK)
+        measured += (
+            "; it did not work reliably before the first fault, so that may not be its cause"
+        )
+    elif outage.is_unasked:
         result, evidence = Result.INCONCLUSIVE, list(_PROVE_THE_NODE)
         measured += "; that node had not served it before the fault, so it may never have worked"
     elif outage.is_untried:

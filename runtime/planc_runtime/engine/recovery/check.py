@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 from math import inf
 
 from planc_runtime.engine.loads.flow_expectations import flow_checks
+from planc_runtime.engine.loads.operation_proof import proves_operations
 from planc_runtime.engine.record.recovery import Restarted, Untestable
 from planc_runtime.engine.recovery.commands import CommandRecovery
 from planc_runtime.engine.recovery.healing import Healings, has_exited
@@ -24,6 +25,7 @@ lazy from planc_runtime.engine.recovery.interrupted_flows import InterruptedFlow
 lazy from planc_runtime.engine.recovery.minorities import Minorities
 lazy from planc_runtime.engine.recovery.streams import StreamRecovery
 lazy from planc_runtime.engine.recovery.stuck_loads import StuckLoads
+lazy from planc_runtime.engine.recovery.untested_operations import UntestedOperations
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,7 +108,9 @@ class Recovery:
         if minorities := self._minorities():
             await minorities.check_after_heal()
         if WORKS_AGAIN.applies(self._observed()):
-            await self.lasting_errors.check(workloads)
+            endings = await self.lasting_errors.check(workloads)
+            if self._doubts_untested_operations:
+                await UntestedOperations(self.lasting_errors).check(endings)
             if any(each.subscribers for each in workloads):
                 errors = self.lasting_errors
                 await StreamRecovery(errors.circumstances, errors.probes).check(workloads)
@@ -165,6 +169,15 @@ class Recovery:
 
     def _was_reached(self, cluster: str) -> bool:
         return self.healings.of(cluster).is_direct
+
+    @property
+    def _doubts_untested_operations(self) -> bool:
+        """A hunt chooses the times of its faults itself, so no line of the plan could help."""
+        errors = self.lasting_errors
+        if errors.is_wait_useless or errors.circumstances.extends_loads:
+            return False
+        has_errors = any(self._had_failures(each.name) for each in self.phases.workloads)
+        return has_errors and proves_operations(self.config)
 
     @property
     def _may_precede_requests(self) -> bool:

@@ -56,6 +56,7 @@ from planc_vocabulary.scenario_runs import Run
 lazy from planc_runtime.engine.recovery import messages
 lazy from planc_runtime.engine.recovery.damaged_keys import damaged_keys
 lazy from planc_runtime.engine.recovery.declared_bound import outages_beyond
+lazy from planc_runtime.engine.recovery.unwritable_keys import unwritable_keys
 
 _Finding = tuple[Suspect, Unserved]
 _MOST_SHARED = 0.75
@@ -72,10 +73,14 @@ class LastingErrors:
     probes: Probes
     wait_ready: WaitReady
 
-    async def check(self, workloads: Sequence[Workload]) -> None:
-        """Record the outage of each workload that has not recovered, and is not exempt."""
+    async def check(self, workloads: Sequence[Workload]) -> list[LoadEnding]:
+        """Record the outage of each workload that has not recovered, and is not exempt.
+
+        Return the requests to the nodes that had to recover.
+        """
         endings = [ending for each in workloads if (ending := self._ending(each))]
         await self.probe({each: list(self._suspects(each)) for each in endings})
+        return endings
 
     async def probe(self, suspects: Mapping[LoadEnding, Sequence[Suspect]]) -> None:
         """Probe the suspects of some workloads, and record the outages that last."""
@@ -84,7 +89,7 @@ class LastingErrors:
             if found := await self._without_waiting(ending, suspects[ending]):
                 self.record(*found)
                 endings.remove(ending)
-        if self._is_wait_useless:
+        if self.is_wait_useless:
             for ending in endings:
                 healed = ending.healing.healed_at
                 seen = (messages.errors_after(each, healed) for each in suspects[ending])
@@ -109,7 +114,7 @@ class LastingErrors:
     # --- how long to wait ---
 
     @property
-    def _is_wait_useless(self) -> bool:
+    def is_wait_useless(self) -> bool:
         """No wait can change the verdict of a run that has failed, or has deferred an outage."""
         return self.recorder.is_decided or bool(self.recorder.notes.deferred)
 
@@ -117,7 +122,7 @@ class LastingErrors:
         self, ending: LoadEnding, suspects: Sequence[Suspect]
     ) -> _Finding | None:
         """Return an outage that the plan's own bound or the stress run has already condemned."""
-        if not suspects or self._is_wait_useless:
+        if not suspects or self.is_wait_useless:
             return None
         changed = self.circumstances.phases.last_change
         bounds = (each for each in self.recorder.notes.recovery_bounds if each.judged_at >= changed)
@@ -236,6 +241,21 @@ class LastingErrors:
         keys = damaged_keys(history, ending) if Answer.ERROR in late else []
         if keys and not self._is_excused(keys[0], ending, others_work=works):
             yield from keys
+        yield from self._unwritable(proven, ending, others_work=works)
+
+    def _unwritable(
+        self, proven: Sequence[Suspect], ending: LoadEnding, *, others_work: bool
+    ) -> Iterator[Suspect]:
+        workload, healed = ending.workload, ending.healing.healed_at
+        for whole in proven:
+            if all(is_served(workload, o) for o in whole.requests if o.invoked >= healed):
+                continue
+            # A duplicate of a change may get an error from a healthy service.
+            if not self.probes.sender.has_new_arguments(whole):
+                continue
+            keys = list(unwritable_keys(whole, ending))
+            if keys and not self._is_excused(whole, ending, others_work=others_work):
+                yield from keys
 
     def _on_probation(self, suspects: Iterable[Suspect], ending: LoadEnding) -> Iterator[Suspect]:
         """Yield some suspects, with the time for which each must keep working."""
@@ -328,7 +348,7 @@ class LastingErrors:
         return SuspectOperation(
             has_always_failed=not may_work,
             finds_nothing=ending.finds_nothing(suspect),
-            deposed=self._deposed(ending),
+            deposed=self.deposed(ending),
             others_work=others_work,
             is_read_only=is_read_only(client, name),
             depends_on_state=depends_on_state(client, name),
@@ -336,7 +356,7 @@ class LastingErrors:
             had_errors=ending.had_errors(suspect),
         )
 
-    def _deposed(self, ending: LoadEnding) -> str:
+    def deposed(self, ending: LoadEnding) -> str:
         """Name a node that a workload has chosen, and whose role a failover has changed."""
         nodes, since = ending.nodes, ending.healing.first_fault
         if ending.workload.nodes is None or any(each.last_role == "leader" for each in nodes):
@@ -429,7 +449,7 @@ class LastingErrors:
             reply,
             is_untried=ending.is_untried(outage.suspect),
             is_due_to_state=outage.is_due_to_state,
-            deposed=self._deposed(ending) or in_new_role,
+            deposed=self.deposed(ending) or in_new_role,
         )
 
     def _before_restarts(self, ending: LoadEnding) -> _Finding | None:

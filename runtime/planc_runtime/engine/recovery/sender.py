@@ -66,15 +66,19 @@ class Sender:
         """Return an endless supply of arguments for the probes of a suspect."""
         workload, requests = suspect.workload, suspect.requests
         # A service may answer a duplicate with an error, so a change is not repeated.
-        if not (suspect.is_of_key or is_read_only(workload.client, suspect.operation)):
+        is_repeat = suspect.is_of_key and not suspect.needs_new_values
+        if not (is_repeat or is_read_only(workload.client, suspect.operation)):
             new = self.loads.new_arguments(workload, suspect.operation, len(requests))
             if new is not None:
-                return new
+                return _on_key_of(suspect, new) if suspect.is_of_key else new
             self._repeated.add((workload.name, suspect.operation))
         # If errors were usual before the faults, the arguments may be their cause.
         if suspect.tolerance.errors:
             requests = [each for each in requests if is_served(workload, each)] or requests
         return cycle([each.args for each in reversed(requests[-MOST:])])
+
+    def has_new_arguments(self, suspect: Suspect) -> bool:
+        return self.loads.new_arguments(suspect.workload, suspect.operation, 0) is not None
 
     def repeats_arguments(self, suspect: Suspect) -> bool:
         """Return whether the probes of a suspect are duplicates of earlier changes."""
@@ -118,3 +122,10 @@ class Sender:
         """Close all connections. The next request begins without their state."""
         while self._open:
             await self._open.popitem()[1].close()
+
+
+def _on_key_of(suspect: Suspect, arguments: Iterator[Sequence[Any]]) -> Iterator[Sequence[Any]]:
+    position = suspect.workload.client.operations[suspect.operation].meaning.key
+    assert position is not None
+    key = suspect.requests[-1].key
+    return ((*each[:position], key, *each[position + 1 :]) for each in arguments)

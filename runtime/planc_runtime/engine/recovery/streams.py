@@ -5,13 +5,15 @@ messages shows that a node has stopped serving streams.
 """
 
 import asyncio
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import closing
 from dataclasses import dataclass
 
 from planc_runtime.clients.connect import transport_of
+from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.clients.streaming.subscriber import RefusedStream, open_stream
-from planc_runtime.clients.streams import StreamingTransport
+from planc_runtime.clients.streams import MessageStream, StreamingTransport
 from planc_runtime.engine.clients.factory import served_by
 from planc_runtime.engine.loads.subscriptions import host_of_subscribers
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -21,9 +23,12 @@ from planc_runtime.engine.recovery.circumstances import Circumstances
 from planc_runtime.engine.recovery.probes import Probes
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import CONNECT, DELIVERY, SUBSCRIBERS, kind_of
-from planc_runtime.interfaces.reply_class import LATE
+from planc_runtime.interfaces.reply_class import LATE, ReplyClass
 from planc_runtime.plan.declarations.entities import Subscribers, Workload
 from planc_vocabulary.additions import Added
+
+_HOLD = 0.5
+"""Seconds for which a node must keep a stream open, if it did so before the faults."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +45,7 @@ class _Stream:
     """It is enough that one of them accepts it."""
     endpoints: Sequence[Endpoint]
     healed_at: float
+    must_hold: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +89,13 @@ class StreamRecovery:
         if not (earlier and healing.is_direct):
             return
         last = {o.node or "": o for o in events if o.invoked >= healing.healed_at}
-        working = {name for name, o in last.items() if o.succeeded or kind_of(o) == DELIVERY}
+        holding = _holding_nodes(o for o in events if o.invoked < healing.first_fault)
+        # A server may accept a stream, and only then find that it cannot serve it.
+        working = {
+            name
+            for name, o in last.items()
+            if kind_of(o) == DELIVERY or (o.succeeded and name not in holding)
+        }
         members = healings.topology.nodes_of(cluster)
         nodes = [each for each in served_by(group.client, members) or members if each.starts]
         endpoints = self.probes.sender.client_factory.entrances(group.client, nodes)
@@ -93,7 +105,8 @@ class StreamRecovery:
             own = [e for e in endpoints if is_whole or e.node == part[0].name]
             connection = next((earlier[e.node] for e in own if e.node in earlier), None)
             if connection and working.isdisjoint(each.node for each in own):
-                yield _Stream(workload, group, host, connection, part, own, healing.healed_at)
+                healed, must_hold = healing.healed_at, (connection.node or "") in holding
+                yield _Stream(workload, group, host, connection, part, own, healed, must_hold)
 
     def _is_exempt(self, stream: _Stream) -> bool:
         """A node, or one that it uses, can exit while it is probed."""
@@ -104,7 +117,7 @@ class StreamRecovery:
         return circumstances.skips(allowed, subject) or circumstances.skips(upstream, subject)
 
     async def _probe(self, stream: _Stream) -> RefusedStream | None:
-        """Open a stream as a new subscriber would, and close it at once."""
+        """Open a stream as a new subscriber would, and close it again."""
         sender = self.probes.sender
         spec = sender.client_factory.client_spec(stream.group.client)
         operation, transport = spec.operations[stream.group.operation], transport_of(spec)
@@ -119,10 +132,13 @@ class StreamRecovery:
                 opened = await open_stream(
                     spec, transport, operation, arguments, endpoint, clock=sender.phases.now
                 )
-                if not isinstance(opened, RefusedStream):
-                    opened.close()
-                    return None
-                refusal = opened
+                if isinstance(opened, RefusedStream):
+                    refusal = opened
+                    continue
+                with closing(opened):
+                    if not stream.must_hold or await _stays_open(opened):
+                        return None
+                refusal = RefusedStream("a stream that closes at once", ReplyClass.CONNECTION_LOST)
             return refusal
 
         try:
@@ -144,6 +160,28 @@ class StreamRecovery:
         if is_silent:
             seen.data[SILENT_NODES] = [each.display_name for each in stream.nodes]
         self.circumstances.record(seen)
+
+
+def _holding_nodes(events: Iterable[Operation]) -> set[str]:
+    """Return the nodes that have delivered a message on a stream which had been open for long."""
+    opened_at, found = dict[object, float](), set[str]()
+    for each in events:
+        if kind_of(each) == CONNECT:
+            opened_at[each.process] = each.invoked
+        elif each.invoked > opened_at.get(each.process, each.invoked) + _HOLD:
+            found.add(each.node or "")
+    return found
+
+
+async def _stays_open(stream: MessageStream) -> bool:
+    try:
+        async with asyncio.timeout(_HOLD):
+            while True:
+                await stream.receive()
+    except TimeoutError:
+        return True
+    except NotSent, NoResponse:
+        return False
 
 
 def _names_of(stream: _Stream) -> str:

@@ -58,7 +58,9 @@ class Suspect:
     requests: Sequence[Operation]
     tolerance: Tolerance
     is_of_key: bool = False
-    """True if all its requests read the same key."""
+    """True if all its requests have the same key."""
+    needs_new_values: bool = False
+    """True if they are changes, and its probes keep only their key."""
     is_of_node: bool = False
     """True if its node is one of several, so that it may refer a request to another."""
     is_unproven: bool = False
@@ -107,10 +109,10 @@ def is_served(workload: Workload, request: Operation) -> bool:
 def is_declined(client: Client, operation: str, found: ReplyClass) -> bool:
     """Return whether a service that works may have refused or redirected a request in this way.
 
-    A read that is refused so has got its answer, such as that the key is absent.
+    A read that finds no key has got its answer.
     """
     is_refused = found in REFUSED and not is_read_only(client, operation)
-    is_turned_down = is_refused or found is ReplyClass.REDIRECTED
+    is_turned_down = is_refused or found in (ReplyClass.REJECTED, ReplyClass.REDIRECTED)
     return is_turned_down and answer_of(client, operation, found) is Answer.SERVED
 
 
@@ -219,25 +221,29 @@ class LoadEnding:
             return False
         decided = [e for e in requests if e.succeeded or is_declined(client, name, e.reply_class)]
         last = max((place for place, each in enumerate(decided) if each.succeeded), default=-1)
-        return _mostly_succeed(self._before(decided)) and _mostly_succeed(decided[: last + 1])
+        return _mostly_succeed(self.before_faults(decided)) and _mostly_succeed(decided[: last + 1])
 
     def has_mostly_worked(self, suspect: Suspect) -> bool:
         """Return whether most of a suspect's last requests before the faults have succeeded."""
-        return _mostly_succeed(self._before(suspect.requests))
+        return _mostly_succeed(self.before_faults(suspect.requests))
 
     def has_stopped(self, suspect: Suspect) -> bool:
         """Return whether an operation that may block has got no service since the heal.
 
         That counts only if it mostly worked before, and other changes have given it work since.
         """
-        client, healed = self.workload.client, self.healing.healed_at
-        since = [each for each in suspect.requests if each.invoked >= healed]
+        since = [each for each in suspect.requests if each.invoked >= self.healing.healed_at]
         if len(since) < MOST or Answer.SERVED in answers_to(self.workload, since):
             return False
+        return self.has_had_work and self.has_mostly_worked(suspect)
+
+    @property
+    def has_had_work(self) -> bool:
+        """Whether changes since the heal have given work to the operations that may block."""
+        client, healed = self.workload.client, self.healing.healed_at
         others = (n for n in self.by_operation if not may_block(client, n))
         changes = (o for n in others if not is_read_only(client, n) for o in self.by_operation[n])
-        has_work = sum(o.succeeded and o.invoked >= healed for o in changes) >= FEWEST
-        return has_work and self.has_mostly_worked(suspect)
+        return sum(o.succeeded and o.invoked >= healed for o in changes) >= FEWEST
 
     def had_errors(self, suspect: Suspect) -> bool:
         """Return whether errors were usual before the faults, as some services' way to refuse."""
@@ -269,27 +275,24 @@ class LoadEnding:
         """Yield the requests to each target of a fault that was serving an operation until then."""
         hit = self._targets()
         for each in self._by_node(whole):
-            last = self._before(each.requests)[-1]
+            last = self.before_faults(each.requests)[-1]
             if each.nodes[0] in hit and is_served(self.workload, last):
                 yield each
 
     def by_unproven_node(self, whole: Suspect) -> Iterator[Suspect]:
-        """Yield an operation for each node that had only errors for it before the faults, and for
-        each target of a fault that got no request until then.
+        """Yield an operation for each target of a fault that got no request until then.
 
         It yields nothing if the load avoids followers, or has shown that they refuse the operation.
         """
-        before, later = self._undisturbed(whole)
-        if self.workload.client.route == "leader" or any(map(self._has_refusers, (before, later))):
+        before, later = self.undisturbed(whole.requests)
+        if self.workload.client.route == "leader" or any(map(self.has_refusers, (before, later))):
             return
         # The clients of a balancer know no node by its name.
         if len(self.nodes) < 2 or not all(each.node for each in whole.requests):
             return
-        asked = {o.node for each in self.by_operation.values() for o in self._before(each)}
-        unasked = {each.name for each in self._targets()} - asked
-        failing = {o.node for o in before} - {o.node for o in self._answered(before)}
+        asked = {o.node for each in self.by_operation.values() for o in self.before_faults(each)}
         serving = self._serving([*before, *later])
-        for node in (each for each in self.nodes if each.name in failing | unasked):
+        for node in (each for each in self._targets() if each.name not in asked):
             sent = [each for each in whole.requests if node.received(each)]
             own = Suspect(
                 self.workload, whole.operation, [node], sent or whole.requests, whole.tolerance
@@ -302,11 +305,11 @@ class LoadEnding:
         """Return whether a role may explain why a suspect's node has never served."""
         return suspect.is_unproven and self.has_new_role(suspect)
 
-    def _undisturbed(self, whole: Suspect) -> tuple[list[Operation], list[Operation]]:
+    def undisturbed(self, requests: Sequence[Operation]) -> tuple[list[Operation], list[Operation]]:
         """Return the requests before the faults, and those after the heal to nodes without one."""
         hit, healed = {each.name for each in self._targets()}, self.healing.healed_at
-        later = [o for o in whole.requests if o.invoked >= healed and o.node not in hit]
-        return self._before(whole.requests), later
+        later = [o for o in requests if o.invoked >= healed and o.node not in hit]
+        return self.before_faults(requests), later
 
     def _targets(self) -> list[ClusterNode]:
         hit = {node.machine for fault in self.healing.faults for node in fault.nodes}
@@ -317,7 +320,7 @@ class LoadEnding:
 
         A former primary may refuse it, but not a node that served it beside all others.
         """
-        before = self._before(whole.requests)
+        before = self.before_faults(whole.requests)
         serving = self._serving(before)
         if len(serving) < 2 or self._has_followers(before):
             return
@@ -325,7 +328,7 @@ class LoadEnding:
         for node in peers:
             if not node.service.roles or _has_served_in_turn(node, before):
                 sent = [each for each in whole.requests if node.received(each)]
-                if self._before(sent):
+                if self.before_faults(sent):
                     own = Suspect(
                         self.workload, whole.operation, [node], sent, self.tolerance_of(sent)
                     )
@@ -342,7 +345,7 @@ class LoadEnding:
         serving = self._serving(requests)
         return bool(serving) and any(each.node and each.node not in serving for each in requests)
 
-    def _has_refusers(self, requests: Sequence[Operation]) -> bool:
+    def has_refusers(self, requests: Sequence[Operation]) -> bool:
         """Like `_has_followers`, but a node that only breaks down or hangs is no follower."""
         return self._has_followers(self._answered(requests))
 
@@ -386,7 +389,7 @@ class LoadEnding:
 
     def is_untried(self, suspect: Suspect) -> bool:
         """Return whether an operation has never worked, and was never sent without a fault."""
-        is_known = suspect.is_of_key or suspect.has_worked or self._before(suspect.requests)
+        is_known = suspect.is_of_key or suspect.has_worked or self.before_faults(suspect.requests)
         return suspect.is_unproven or not is_known
 
     def finds_nothing(self, suspect: Suspect) -> bool:
@@ -396,7 +399,7 @@ class LoadEnding:
             return False
         if len(last) < FEWEST or any(e.reply_class is not ReplyClass.NOT_FOUND for e in last):
             return False
-        before = [each.reply_class for each in self._before(suspect.requests)]
+        before = [each.reply_class for each in self.before_faults(suspect.requests)]
         if is_served(self.workload, last[-1]):
             # If most keys were absent before too, these replies are no change.
             return bool(before) and 2 * before[-MOST:].count(ReplyClass.NOT_FOUND) < len(
@@ -412,7 +415,7 @@ class LoadEnding:
         others = self.by_operation.keys() - {suspect.operation}
         if not all(is_read_only(self.workload.client, each) for each in others):
             return False
-        before = self._before(self.by_operation[suspect.operation])
+        before = self.before_faults(self.by_operation[suspect.operation])
         absent = {canonical(o.key) for o in before if o.reply_class is ReplyClass.NOT_FOUND}
         return any(o.reply_class is ReplyClass.OK and canonical(o.key) in absent for o in before)
 
@@ -421,7 +424,7 @@ class LoadEnding:
         last = whole.requests[-whole.tolerance.requests :]
         has_stayed = len(last) == whole.tolerance.requests and last[0].invoked >= self.recent
         has_roles = any(each.service.roles for each in self.nodes)
-        if not has_stayed or has_roles or self._has_followers(self._before(whole.requests)):
+        if not has_stayed or has_roles or self._has_followers(self.before_faults(whole.requests)):
             return self.nodes
         return [node for node in self.nodes if any(map(node.received, last))] or self.nodes
 
@@ -429,9 +432,9 @@ class LoadEnding:
         return tolerance_after(self._answers_before(requests), self._baseline)
 
     def _answers_before(self, requests: Sequence[Operation]) -> list[Answer]:
-        return answers_to(self.workload, self._before(requests)[-BASELINE:])
+        return answers_to(self.workload, self.before_faults(requests)[-BASELINE:])
 
-    def _before(self, requests: Sequence[Operation]) -> list[Operation]:
+    def before_faults(self, requests: Sequence[Operation]) -> list[Operation]:
         first = self.healing.first_fault
         return [each for each in requests if each.completed is not None and each.completed < first]
 
