@@ -2,7 +2,8 @@
 
 A healthy system needs each of them, but each can also hide a bug. A result that passes only because
 of one therefore stores an `Excused`, which every report prints. `planc explain` describes the
-rows. The check of the recovery has its own rows in `recovery_exemptions`.
+rows. The check of the recovery has its own rows in `recovery_exemptions`. `definitions` names the
+rows of both tables that only apply the definition of a word.
 """
 
 from dataclasses import dataclass

@@ -106,8 +106,8 @@ RESTARTED = Exemption(
 )
 NEVER_WORKED = Exemption(
     "never worked",
-    "An operation never worked, and either failed before the faults or is only refused. Or the "
-    "declared load breaks it without a fault.",
+    "An operation never worked, or the declared load breaks it without a fault. If it never works "
+    "after the faults either, the scenario is inconclusive, unless a measure demands its errors.",
     "it never worked, or it also fails without a fault",
     Scope.OPERATION,
     _LOADS,
@@ -132,7 +132,8 @@ THROTTLED = Exemption(
 DEPENDS_ON_STATE = Exemption(
     "depends on state",
     "An operation such as `cas` or `dequeue` is refused or blocks while another operation works. "
-    "If it mostly succeeded before the faults, it must be served again.",
+    "If it mostly succeeded before the faults, it must be served again. Otherwise a pass needs one "
+    "served request, unless it only waits and nothing has given it work.",
     "it may block or be refused in a healthy service",
     Scope.OPERATION,
     _LOADS,

@@ -488,5 +488,5 @@ def excuse_lines(summary: ScenarioSummary) -> Iterator[str]:
             uses.setdefault((result.line, each.name), []).append(each)
     for (line, _), (first, *others) in uses.items():
         more = f" (and likewise in {len(others):,} more of its results)" if others else ""
-        yield f"{line} passed with an excuse: {first.text}{more}"
+        yield f"{line} passed, but {first.text}{more}"
     yield from (each.text for each in summary.excuses)

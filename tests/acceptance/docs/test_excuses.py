@@ -3,15 +3,26 @@
 import pytest
 
 from planc.cli.output.word_help import explain_word
+from planc.manual.pages import section_at
+from planc_vocabulary.definitions import DEFINITIONS
 from planc_vocabulary.excuses import EXCUSES
 from planc_vocabulary.recovery_exemptions import EXEMPTIONS
 
 
-def test_the_page_on_excuses_is_printed_with_all_of_them():
+def test_the_page_on_excuses_lists_each_rule_that_is_no_definition():
     text = explain_word("excuses")
 
     assert text.startswith("# Excuses")
-    assert [each.name for each in EXCUSES if f"**{each.name}.** {each.rule}" not in text] == []
+    names = {each.name for each in (*EXCUSES, *EXEMPTIONS)}
+    assert {each for each in names if f"**{each}.** " in text} == names - DEFINITIONS.keys()
+    assert len(names - DEFINITIONS.keys()) <= 20
+
+
+@pytest.mark.parametrize("name", DEFINITIONS)
+def test_explain_leads_from_a_rule_to_its_definition(name):
+    section = section_at(f"reference/{DEFINITIONS[name].section}")
+
+    assert f"See `planc explain {section.address}`" in " ".join(explain_word(name).split())
 
 
 def test_a_name_identifies_one_rule():

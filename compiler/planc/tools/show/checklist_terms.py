@@ -7,6 +7,7 @@ from typing import NamedTuple
 from planc.manual.pages import section_at
 from planc_vocabulary import excuses
 from planc_vocabulary.additions import ADDITIONS
+from planc_vocabulary.definitions import DEFINITIONS
 from planc_vocabulary.implied_checks import IMPLIED_CHECKS
 from planc_vocabulary.recovery_exemptions import EXEMPTIONS
 from planc_vocabulary.verdict_tags import VERDICT_TAGS, VerdictTag, verdict_tags_among
@@ -92,17 +93,26 @@ def all_terms() -> Iterator[Term]:
     for added in ADDITIONS:
         text = f"planc adds these requests where needed: {added.description}."
         yield Term(f"{added.kind}s", text, "passes.md#how-planc-gathers-evidence")
-    for each in EXEMPTIONS:
-        text = f"{each.condition} The check of the recovery then leaves out {each.scope}."
-        yield Term(each.name, text, "recovery.md#when-recovery-is-not-checked")
+    for each in _lenient_rules():
+        if definition := DEFINITIONS.get(each.name):
+            text = f"{each.text} This is part of the definition of {definition.word}."
+            yield Term(each.name, text, definition.section)
     yield from excuse_terms()
     yield from _terms_of_tags(VERDICT_TAGS)
 
 
 def excuse_terms() -> Iterator[Term]:
+    """Yield the rules that let a line pass, and that follow from no word of the plan."""
+    return (each for each in _lenient_rules() if each.name not in DEFINITIONS)
+
+
+def _lenient_rules() -> Iterator[Term]:
     for excuse in excuses.EXCUSES:
         text = f"{excuse.rule} A stricter test uses {excuse.stricter}."
         yield Term(excuse.name, text, "excuses.md")
+    for each in EXEMPTIONS:
+        text = f"{each.condition} The check of the recovery then leaves out {each.scope}."
+        yield Term(each.name, text, "recovery.md#when-recovery-is-not-checked")
 
 
 def _terms_of_tags(tags: Mapping[str, VerdictTag]) -> Iterator[Term]:
