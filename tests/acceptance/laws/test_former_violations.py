@@ -106,6 +106,15 @@ FORMER = (
         before=("crash n1 for 500ms",),
     ),
     _pair(
+        "blind-check",
+        "a-crash-before-any-id",
+        Case(systems.IDS, behaviour="loses_data", faults=_CRASH_N1).checking(
+            "expect history is unique-ids"
+        ),
+        faults=(),
+        before=("crash n1 for 500ms",),
+    ),
+    _pair(
         "moved-defect",
         "the-only-client-asks-another-node",
         replace(_FOLLOWER, clients=1, faults=_CRASH_N1).with_defect(nodes=()),

@@ -106,6 +106,9 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
         if early and early.crashes:
             return _inconclusive(verdict, _nothing_to_lose(early))
         return verdict
+    # The accounts of a bank are filled before its history begins.
+    if prop != "bank-total" and _are_early_crashes(faults, history):
+        return _inconclusive(verdict, _nothing_to_lose(restarts[0]))
     if prop in OF_SESSIONS:
         # A restart after the last response is no part of the history.
         last = max((o.invoked for o in normalize_history(history) if o.served), default=0.0)
@@ -128,6 +131,12 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
             reason = f"no {noun} was given out after {untested[0]}, so none could be repeated"
             return _inconclusive(verdict, f"{reason}: let the load go on after the restart")
     return verdict
+
+
+def _are_early_crashes(faults: Sequence[Fault], history: History) -> bool:
+    """Return whether each fault is a crash that was over before any request had succeeded."""
+    first = min((o.completed for o in history if o.succeeded and o.completed), default=inf)
+    return all(each.crashes and each.end is not None and each.end <= first for each in faults)
 
 
 def locked_across(verdict: Verdict, history: History, faults: Sequence[Fault]) -> Verdict:

@@ -54,7 +54,8 @@ def key_at_one_node(rng: Random) -> Cases:
     """One key fails for good at a restarted node, which is alone or has two healthy peers."""
     while not (case := problems.lasting_errors(rng)).system.keyed or case.system.nodes > 1:
         continue
-    case = replace(case, faults=("at 2s crash n1 for 500ms",)).with_defect(key=0)
+    # The clients need time to return to that node, and to ask it for that key.
+    case = replace(case, seconds=6, faults=("at 2s crash n1 for 500ms",)).with_defect(key=0)
     return replace(case, gateways=1), replace(case, gateways=3)
 
 
