@@ -284,6 +284,8 @@ REPLACING = VERSION_CHANGES | kinds_of("pod")
 """The faults that put a new node or pod in the place of their target."""
 HEALED_BY_START = DOWN_KINDS | REPLACING
 """The faults that end when the node runs again, after which it has to recover its state."""
+STARTING_FAULTS = HEALED_BY_START | {"start"}
+"""The faults that start their nodes, at once or when they are healed."""
 OF_MOCKS = frozenset({"crash", "stop", "restart", "start", "pause", "resume"})
 """The faults of a process that can also target a mock."""
 HEALED_BY = {"start": HEALED_BY_START, "resume": FREEZING}

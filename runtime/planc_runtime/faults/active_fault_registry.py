@@ -11,7 +11,7 @@ from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.faults.armed_faults import ArmedFaults
 from planc_runtime.faults.fault_division import Divide
 from planc_runtime.faults.fault_target import FaultTarget
-from planc_runtime.faults.interfaces import FaultTopology
+from planc_runtime.faults.interfaces import Deadline, FaultTopology
 from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.faults.uninterruptible import uninterruptible as uninterruptible
 from planc_runtime.history.verdict import FaultWindow
@@ -33,6 +33,7 @@ from planc_vocabulary.faults import (
     HEALING_FAULTS,
     INTERRUPTING,
     KILLING_FAULTS,
+    STARTING_FAULTS,
     VERSION_CHANGES,
 )
 
@@ -50,6 +51,8 @@ INSTANT_FAULTS = frozenset(
 _RESTARTING = HEALED_BY_START | KILLING_FAULTS
 DECLARED_FAULT: ContextVar[tuple[str, int] | None] = ContextVar("planc_fault", default=None)
 """The innermost `fault` block that is running, and the number of faults before it."""
+DEADLINES: ContextVar[tuple[Deadline, ...]] = ContextVar("planc_deadlines", default=())
+"""The `within` blocks around the statement that is running."""
 
 
 @dataclass(eq=False, slots=True)
@@ -82,6 +85,12 @@ class ActiveFault:
         """Whether it was applied, and is not a statement that ends another fault."""
         is_applied = self.record.hold is not InjectionStatus.SKIPPED
         return is_applied and self.kind not in HEALING_FAULTS
+
+    @property
+    def started_nodes(self) -> Sequence[FaultTarget]:
+        """The nodes that it has started, which all faults but `start` do when they are healed."""
+        has_ended = self.record.end is not None and self.record.hold is not InjectionStatus.SKIPPED
+        return self.nodes if has_ended and self.kind in STARTING_FAULTS else ()
 
     @property
     def window(self) -> FaultWindow | None:
@@ -266,6 +275,8 @@ class ActiveFaults:
             injected.record.hold = InjectionStatus.INDETERMINATE
             injected.record.proof = injected.record.healed
         self._emit_phase(injected, "end", injected.record.healed)
+        for deadline in DEADLINES.get():
+            deadline.note_start(injected.started_nodes)
         if failure is not None:
             raise CannotRun(f"could not heal `{injected.record.name}`: {failure.message}")
 

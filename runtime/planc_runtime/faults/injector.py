@@ -14,6 +14,7 @@ from typing import Any, Protocol
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.errors import Inconclusive, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import (
+    DEADLINES,
     DECLARED_FAULT,
     ActiveFault,
     ActiveFaults,
@@ -24,7 +25,7 @@ from planc_runtime.faults.fault_division import division_of
 from planc_runtime.faults.fault_kind_dispatch import apply_fault
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.hook_faults import has_no_undo
-from planc_runtime.faults.interfaces import Evaluator, FaultTopology, Statements, Upgrades
+from planc_runtime.faults.interfaces import Evaluator, FaultTopology, Statements, Turns, Upgrades
 from planc_runtime.faults.pod_faults import KINDS as POD_FAULTS
 from planc_runtime.faults.pod_faults import with_colocated
 from planc_runtime.faults.process_faults import UP, on_each, start
@@ -79,6 +80,7 @@ from planc_vocabulary.faults import (
     HEALED_BY_START,
     HEALING_FAULTS,
     SELF_HEALING,
+    STARTING_FAULTS,
     affects_mocks,
 )
 
@@ -111,6 +113,7 @@ class FaultInjector:
         statements: Statements,
         on_injected: Callable[[ActiveFault], Awaitable[None]],
         upgrades: Upgrades,
+        turns: Turns,
         spawn: Spawn | None = None,
         until: float = math.inf,
         before_fault: Sequence[Callable[[Fault], Awaitable[None]]] = (),
@@ -124,6 +127,7 @@ class FaultInjector:
         self._statements = statements
         self._on_injected = on_injected
         self._upgrades = upgrades
+        self._turns = turns
         self._faults = faults
         self._occurrences = occurrences
         self._spawn = spawn
@@ -472,7 +476,7 @@ class FaultInjector:
             return
         if is_rolling(fault):
             rolling = self._rolling(fault, targets, stated_duration, rng, entry)
-            await self._run_or_spawn(fault, rolling)
+            await self._run_or_spawn(fault, rolling, _duration(fault, stated_duration) or 0.0)
             return
         if fault.kind == "resume":
             await self._faults.heal_of(targets.all, FREEZING)
@@ -481,7 +485,7 @@ class FaultInjector:
         injected = await self._inject(fault, targets, rng)
         pending.complete(entry)
         if (duration := _duration(fault, stated_duration)) is not None:
-            await self._run_or_spawn(fault, self._heal_after(fault, injected, duration))
+            await self._run_or_spawn(fault, self._heal_after(fault, injected, duration), duration)
 
     async def _arm(
         self, fault: Fault, targets: Targets, stated_duration: float | None, rng: Random
@@ -498,11 +502,20 @@ class FaultInjector:
         except Missing as missing:
             self._faults.miss(fault, missing.message)
 
-    async def _run_or_spawn(self, fault: Fault, work: Coroutine[Any, Any, None]) -> None:
-        if self._spawn is None:
+    async def _run_or_spawn(
+        self, fault: Fault, work: Coroutine[Any, Any, None], duration: float
+    ) -> None:
+        if (spawn := self._spawn) is None:
             await _with_location(fault, work)
-        else:
-            self._in_background(fault, work)
+            return
+
+        def spawn_under_deadlines(located: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+            task = spawn(located)
+            for deadline in DEADLINES.get() if fault.kind in STARTING_FAULTS else ():
+                deadline.note_fault(task, duration)
+            return task
+
+        self.branch(spawn_under_deadlines, _with_location(fault, work), fault, is_awaited=False)
 
     async def _rolling(
         self,
@@ -514,11 +527,11 @@ class FaultInjector:
     ) -> None:
         """Inject a fault into one node after another.
 
-        With `every`, the injections start at that interval. Otherwise each starts when the last
-        ends.
+        A turn ends when its fault is healed, and the node that it has started is ready. The next
+        one also waits for the interval of `every`. Turns overlap only if they last longer than it.
         """
         every = seconds_of(fault.every, self._context, rng)
-        nodes = targets.sides[0]
+        nodes, started = targets.sides[0], list[FaultTarget]()
         for number, node in enumerate(nodes, start=1):
             began = self._context.now()
             turn = turn_of(node, fault, targets, self._context, self._topology, rng)
@@ -530,7 +543,16 @@ class FaultInjector:
             if duration is not None and (every is None or duration <= every):
                 await self._heal_after(fault, injected, duration)
             elif duration is not None and self._spawn is not None:
-                self._in_background(fault, self._heal_after(fault, injected, duration))
+                healing = self._heal_after(fault, injected, duration)
+                await self._run_or_spawn(fault, healing, duration)
+            started += injected.started_nodes
+            if fault.kind == "start" and any(each.state not in UP for each in nodes[number:]):
+                # The node may need the peers that the next turns start.
+                end = min(self._until, *(each.end for each in DEADLINES.get()), math.inf)
+                await self._turns.wait_for_share(node, len(nodes) - number + 1, end)
+            elif started:
+                await self._turns.wait_until_back(started)
+                started.clear()
             if every is not None:
                 self._context.allow_time(every)
                 await asyncio.sleep(max(0.0, began + every - self._context.now()))
@@ -641,7 +663,7 @@ def _may_start_node(action: Action) -> bool:
         case Step() | Assignment():
             return False
         case Fault():
-            return action.kind == "start" or action.kind in HEALED_BY_START
+            return action.kind in STARTING_FAULTS
         case Sequence_() | Together() | Repeat() | RepeatEvery() | RepeatUntil() | At() | Within():
             return any(map(_may_start_node, action.actions))
         case When():

@@ -89,6 +89,26 @@ class Statements(Protocol):
     ) -> AsyncIterator[int]: ...
 
 
+class Deadline(Protocol):
+    """A `within` block, which ends only when the nodes that it has started are ready."""
+
+    @property
+    def end(self) -> float: ...
+
+    def note_start(self, nodes: Sequence[FaultTarget]) -> None: ...
+
+    def note_fault(self, task: asyncio.Task[None], duration: float) -> None:
+        """Note a fault that runs beside the block's next lines, and starts a node after a time."""
+
+
+class Turns(Protocol):
+    """The waits between the turns of a fault. See `StartingNodes`."""
+
+    async def wait_until_back(self, nodes: Sequence[FaultTarget]) -> None: ...
+
+    async def wait_for_share(self, node: FaultTarget, turns: int, end: float) -> None: ...
+
+
 class Evaluator(Protocol):
     """The context in which the targets and parameters of faults are evaluated."""
 

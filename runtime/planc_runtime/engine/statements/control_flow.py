@@ -20,7 +20,7 @@ from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.statements.value_evaluator import ValueEvaluator
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor, evidence
-from planc_runtime.errors import Inconclusive, Overloaded, StepFailed
+from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.expressions.compound_expr import Call
 from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe, prefetch, subexpressions
@@ -31,13 +31,12 @@ from planc_runtime.plan.statements.status_reads import status_reads
 from planc_runtime.plan.statements.variables import Assignment
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
+lazy from planc_runtime.engine.statements.block_deadline import BlockDeadline
 lazy from planc_runtime.plan.expressions.call_results import MultiNodeResult
 lazy from planc_runtime.plan.expressions.truth import is_true
 
 _SHORTEST_ROUND = 0.001
 """Seconds that a round of `repeat until` takes at least, so that simulated time reaches its end."""
-_ROUNDING = 1e-6
-"""Seconds that absorb the rounding errors in a sum of waits that just meets its deadline."""
 
 
 class RunningTimeline(Protocol):
@@ -151,24 +150,16 @@ class ControlFlow:
 
     @asynccontextmanager
     async def within(self, within: Any, location: SourceLocation | None) -> AsyncIterator[None]:
-        """Interrupt a block at its deadline. Raises StepFailed, or Overloaded on a busy host."""
+        """Give a block a deadline. See `BlockDeadline`."""
         # The checks before the block must not use up its time.
         await self.steps.claims.settle()
         seconds = await self._deadline(within)
-        since = self.context.now()
-        try:
-            async with asyncio.timeout(seconds + _ROUNDING) as limit:
-                yield
-        except TimeoutError:
-            if not limit.expired():
-                raise
-        # Work that never waits cannot be interrupted.
-        if limit.expired() or self.context.now() - since > seconds + _ROUNDING:
-            missed = f"the block did not end within {seconds:g} s"
-            cause = self.conditions.extender.overload.explain_delay(since)
-            error = Overloaded(f"{missed}, but {cause}") if cause else StepFailed(missed)
-            error.location = location
-            raise error
+        explain_delay = self.conditions.extender.overload.explain_delay
+        deadline = BlockDeadline(
+            self.steps.starting, self.context.now, explain_delay, seconds, location
+        )
+        async with deadline.enforced():
+            yield
 
     async def _deadline(self, within: Any) -> float:
         await self.context.prepare(within)

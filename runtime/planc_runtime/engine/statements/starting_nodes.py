@@ -1,15 +1,21 @@
 """The wait of a line for the nodes that it uses, if they were started again and are not ready yet.
 
 A fault does not wait by itself, because a plan may test what happens while a node starts, or that
-a damaged node never gets ready. Only the line that needs the node waits.
+a damaged node never gets ready. Only the line that needs the node waits, and so does the next
+turn of a fault that takes one node after another.
 """
 
+import asyncio
+import math
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.restart_state import UNPROBED_START
+from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
@@ -17,6 +23,8 @@ from planc_runtime.engine.stopwatch import spends
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFault, ActiveFaults
+from planc_runtime.faults.fault_target import FaultTarget
+from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.declarations.requests import Python
 from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.expressions.expr import Probe
@@ -59,6 +67,51 @@ class StartingNodes:
     async def wait_for_all(self) -> None:
         """Wait before a statement that chooses its nodes by itself."""
         await self._wait([_Use(self._all_nodes(), needs_one=False)])
+
+    async def wait_until_back(self, nodes: Sequence[FaultTarget]) -> None:
+        """Wait for the nodes that the turns of a fault have started. Raises StepFailed."""
+        await run_concurrently(map(self._wait_until_back, self.cluster_nodes(nodes)))
+
+    async def wait_for_share(self, node: FaultTarget, turns: int, end: float) -> None:
+        """Wait for a node that may need its peers, and leave them equal shares of the time.
+
+        `turns` counts the node and those peers. `end` is that of the blocks around the fault.
+        """
+        context = self.waiter.context
+        for each in self.cluster_nodes([node]):
+            seconds = min(self._start_time(each), end - context.now()) / turns
+            context.allow_time(seconds)
+            with suppress(CannotRun, TimeoutError):
+                async with asyncio.timeout(seconds):
+                    await self.waiter.wait_ready(each)
+
+    def cluster_nodes(self, targets: Sequence[FaultTarget]) -> list[ClusterNode]:
+        """Return the nodes among some targets. A mock is ready as soon as it has started."""
+        return [self.waiter.topology.node_on(each.machine) for each in targets if not each.is_mock]
+
+    async def _wait_until_back(self, node: ClusterNode) -> None:
+        context = self.waiter.context
+        while not is_kept_down(node):
+            began = context.now()
+            context.allow_time(self._start_time(node))
+            try:
+                return await self.waiter.wait_ready(node)
+            except CannotRun as error:
+                others = [each for each in self.faults.all if _has_lasted_beyond(each, began)]
+                # Whether a node may exit, as after damage to its files, is for the judge to say.
+                has_exited = not (node.running or node.restarting)
+                if has_exited or any(map(_is_active, others)):
+                    self.recorder.remark(f"{error.message}; its turn ended all the same")
+                    return None
+                # A fault that has ended meanwhile earns the node another wait.
+                if not others:
+                    raise StepFailed(error.message, help=error.help) from None
+        return None
+
+    def _start_time(self, node: ClusterNode) -> float:
+        """Return the seconds in which a node has to get ready."""
+        stated = node.service.job or node.service.ready
+        return number(stated.within, self.waiter.context.scope()) if stated else UNPROBED_START
 
     def _starting(self) -> list[ClusterNode]:
         # `after ready` and `after scenario` have waits of their own, and a timeline has none.
@@ -149,5 +202,15 @@ def _tests_the_start(line: Any) -> bool:
     return False
 
 
+def is_kept_down(node: ClusterNode) -> bool:
+    """Return whether the plan or a control keeps a node from running."""
+    return node.killed or node.state is NodeState.PAUSED
+
+
 def _is_active(fault: ActiveFault) -> bool:
-    return fault.is_disturbance and fault.record.end is None and fault.kind not in INSTANT_FAULTS
+    return _has_lasted_beyond(fault, math.inf)
+
+
+def _has_lasted_beyond(fault: ActiveFault, moment: float) -> bool:
+    has_lasted = fault.record.end is None or fault.record.end > moment
+    return fault.is_disturbance and has_lasted and fault.kind not in INSTANT_FAULTS

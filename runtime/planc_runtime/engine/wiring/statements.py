@@ -191,6 +191,7 @@ def _injectors(
         flow,
         requests.controls.fault_injected,
         upgrader,
+        flow.steps.starting,
         before_fault=[e.before_fault for e in (guard, evidence.proof, monitoring.scraper) if e],
         approach=evidence.load_policy.approach,
     )
