@@ -67,21 +67,24 @@ RATE = Limit("the rate", 10_000_000, "`rate`, `run ... at`",
 KEYS = Limit("the number of keys", 10**12, "`keys ... uniform`, `sequential`", "use fewer keys")
 RANKED_KEYS = Limit("the number of ranked keys", 10_000_000, "`keys ... zipf`, `latest`",
                     "use fewer keys, or `uniform`, which needs no table of ranks")
-OPERATIONS = Limit("the number of operations", 10_000_000,
+OPERATIONS = Limit("the number of operations", 100_000_000,
                    "`operations`; rate times duration of a `run`",
                    "lower `operations`, the rate or the duration: every operation is recorded")
 VALUE_SIZE = Limit("the size of a value", 2**30, "a string that `*` or a method builds",
                    "use smaller values", "size")
-LOAD_VALUE_SIZE = Limit("the size of a load's value", 2**25, "`values size`",
+LOAD_VALUE_SIZE = Limit("the size of a load's value", 2**27, "`values size`",
                         "use smaller values: a reply must be able to return them", "size")
-REPLY_SIZE = Limit("the size of a reply", 2**26,
+REPLY_SIZE = Limit("the size of a reply", 2**28,
                    "a response, also decompressed; a message; a query's rows; a request to a mock",
                    "ask for less data at once, as with pages", "size")
-BYTES_IN_FLIGHT = Limit("the size of all values in flight", 2**30, "`clients` times `values size`",
+BYTES_IN_FLIGHT = Limit("the size of all values in flight", 2**32, "`clients` times `values size`",
                         "use fewer clients or smaller values", "size")
-BYTES_WRITTEN = Limit("the size of all values of the run", 2**34,
+BYTES_WRITTEN = Limit("the size of all values of the run", 2**46,
                       "operations times `values size`",
                       "use fewer operations or smaller values", "size")
+HELD_VALUES = Limit("the size of the values that a check holds", 2**34,
+                    "a check of the history, while it runs: each written value once",
+                    "write fewer or smaller values, or check only measures of this load", "size")
 TRANSACTION_STEPS = Limit("the number of steps of a transaction", 100_000, "`steps`",
                           "use shorter transactions")
 DURATION = Limit("the duration", _YEAR, "`run`, `over`, `at`, `wait`, `stays`; `hunt --for`",

@@ -35,7 +35,7 @@ error[PLC0360]: the number of repetitions is 50,000,000; the limit is 10,000,000
 ```
 
 A value that is known only at run time is checked then, and the verdict is *error* if it is too
-large. A file has at most {MAX_BYTES // 2**20} MiB.
+large. A file has at most {MAX_BYTES // 2**20} MiB, and a number in it is at most 2^128.
 
 planc stops reading a reply at its limit, and the outcome of that request is *unknown*. A pattern
 that is stopped ends its scenario with *error*. All searches of a scenario together may take as
@@ -44,8 +44,14 @@ long as its `timeout`.
 A duration, or a number of repetitions or runs, takes time in proportion to its amount. Near its
 limit, that can be hours even on `sim`.
 
-The host may set lower bounds. Each operation takes up to 1 kB of memory, and its arguments stay
-there too. A value in flight takes several times its size, each executed `expect` about 10 kB, and
+The host may set lower bounds. Each operation takes up to 1 kB of memory, so a day at 200/s needs
+10 GB or more. If the host cannot hold the operations of a `run`, the verdict is *error* before the
+load begins.
+
+The values of `values size` take no memory in the history, until a check such as `linearizable`
+holds each written value once. Any other large reply goes to the disk.
+
+A value in flight takes several times its size, each executed `expect` about 10 kB, and
 each process of `-n` about 100 MB. Before Linux 5.0, more than 30 nodes on `local` need larger
 neighbour tables (`gc_thresh3`).
 

@@ -11,8 +11,13 @@ from struct import Struct
 from typing import Any, NamedTuple
 
 from planc_runtime.history.operation import Operation, Outcome, SpilledOperation
-from planc_runtime.history.padding_compression import InternTable, is_padded
-from planc_runtime.history.spilled_values import SPILL_SIZE, Spilled, spilled
+from planc_runtime.history.spilled_values import (
+    SPILL_SIZE,
+    STAND_INS,
+    SpilledArguments,
+    spilled,
+    spilled_arguments,
+)
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_vocabulary.operation_semantics import Meaning
@@ -26,6 +31,8 @@ class Invocation(NamedTuple):
     means: Meaning | None = None
     extra: dict[str, Any] | None = None
     cluster_tag: ClusterTag = NO_CLUSTER
+    may_be_large: bool = False
+    """Whether its arguments may be large. Other loads need not pay for looking at them."""
 
 
 class Completion(NamedTuple):
@@ -63,7 +70,6 @@ class Columns:
         self.clients: dict[int, int] = {}
         """The first process of a client, by each of its later processes."""
         self._late = late
-        self._copies = InternTable()
         self._rows = 0
         self._clear()
 
@@ -86,13 +92,13 @@ class Columns:
         event, row = self.events, self._rows
         self.events, self._rows = event + 1, row + 1
         self._begun += _pack_begun(process, intended, invoked, event)
-        self._requests += (invocation, args)
+        self._requests += (invocation, spilled_arguments(args) if invocation.may_be_large else args)
         return self.first + row
 
     def end(self, index: int, completed: float, ending: Completion, value: Any) -> None:
         """Record the completion of an operation."""
         if type(value) not in _SMALL and (type(value) is not str or len(value) >= SPILL_SIZE):
-            value = self.compact(value)
+            value = spilled(value)
         if (row := index - self.first) < 0:
             self._late(index, completed, ending, value)
             return
@@ -100,10 +106,6 @@ class Columns:
         self.events = event + 1
         self._over += _pack_over(row, completed, event)
         self._results += (ending, value)
-
-    def compact(self, value: Any) -> Any:
-        """Return a result in the form that takes the least memory."""
-        return self._copies.shared(value) if is_padded(value) else spilled(value)
 
     def go_on(
         self,
@@ -115,7 +117,7 @@ class Columns:
         process: int,
         args: tuple[Any, ...],
     ) -> int:
-        """Complete one operation and invoke the next. A large value must be `compact`."""
+        """Complete one operation and invoke the next. A large value must be `spilled`."""
         if (over := index - self.first) < 0:
             self._late(index, now, ending, value)
             return self.begin(invocation, process, args, now, now)
@@ -124,7 +126,7 @@ class Columns:
         self._over += _pack_over(over, now, event)
         self._results += (ending, value)
         self._begun += _pack_begun(process, now, now, event + 1)
-        self._requests += (invocation, args)
+        self._requests += (invocation, spilled_arguments(args) if invocation.may_be_large else args)
         return self.first + row
 
     def renew(self, process: int, successor: int) -> None:
@@ -138,7 +140,8 @@ class Columns:
         positions = array("q", [-1]) * self._rows
         for position, (row, _, _) in enumerate(_OVER.iter_unpack(over)):
             positions[row] = position
-        first = self.first
+        # Memory grows with the operations, so they share equal times and their empty `extra`.
+        first, no_extra = self.first, dict[str, Any]()
         self.first += self._rows
         self._clear()
         for index, (numbers, invocation, args) in enumerate(rows, first):
@@ -149,12 +152,13 @@ class Columns:
                 _, completed, ended = _OVER.unpack_from(over, position * _OVER.size)
                 end, value = results[2 * position], results[2 * position + 1]
             cluster, displays_cluster = invocation.cluster_tag
-            yield (SpilledOperation if type(value) is Spilled else Operation)(
+            is_spilled = type(value) in STAND_INS or type(args) is SpilledArguments
+            yield (SpilledOperation if is_spilled else Operation)(
                 index,
                 process,
                 invocation.f,
                 args,
-                intended,
+                invoked if intended == invoked else intended,
                 invoked,
                 completed,
                 end.outcome,
@@ -162,7 +166,7 @@ class Columns:
                 end.error,
                 invocation.workload,
                 end.node,
-                (invocation.extra or {}) | end.extra if end.extra else invocation.extra or {},
+                (invocation.extra or {}) | end.extra if end.extra else invocation.extra or no_extra,
                 began=began,
                 ended=ended,
                 means=invocation.means,

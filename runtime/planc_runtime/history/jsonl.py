@@ -9,9 +9,20 @@ from decimal import Decimal
 from typing import Any
 
 from planc_formats.migrations import upgrade_error
-from planc_runtime.history.operation import Operation, Outcome
-from planc_runtime.history.padding_compression import LARGE, restored, shortened
-from planc_runtime.history.spilled_values import SPILL_SIZE
+from planc_runtime.history.operation import (
+    Operation,
+    Outcome,
+    SpilledOperation,
+    stored_args,
+    stored_value,
+)
+from planc_runtime.history.padding_compression import LARGE, Padded, restored, shortened
+from planc_runtime.history.spilled_values import (
+    SPILL_SIZE,
+    SpilledArguments,
+    loaded,
+    spilled_arguments,
+)
 from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.text_conversion import bytes_text, scalar_text
@@ -29,17 +40,22 @@ def encode(operation: Operation) -> str:
     """Encode an operation without a trailing newline. The first operation carries the format
     version.
     """
+    if type(operation) is SpilledOperation:
+        stored = (*stored_args(operation), stored_value(operation))
+        values = tuple(each if type(each) is Padded else loaded(each) for each in stored)
+    else:
+        values = (*operation.args, operation.value)
     row: dict[str, Any] = {} if operation.index else {"version": HISTORY}
     row |= {
         "index": operation.index,
         "process": operation.process,
         "f": operation.f,
-        "args": operation.args,
+        "args": values[:-1],
         "intended": operation.intended,
         "invoked": operation.invoked,
         "completed": operation.completed,
         "outcome": operation.outcome.value,
-        "value": operation.value,
+        "value": values[-1],
         "error": operation.error,
         "workload": operation.workload,
         "node": operation.node,
@@ -57,10 +73,10 @@ def encode(operation: Operation) -> str:
         row["means"] = str(operation.means)
     if operation.extra:
         row["extra"] = operation.extra
-    values = (*operation.args, operation.value)
     for each in values:
-        if type(each) is str and len(each) >= LARGE and (short := shortened(values)):
-            row |= {**short, "version": PADDED}
+        if type(each) is Padded or (type(each) is str and len(each) >= LARGE):
+            row |= shortened(values)
+            row |= {"version": PADDED} if "padding" in row else {}
             break
     return json_text(row, ensure_ascii=False, separators=(",", ":"), default=plain_value)
 
@@ -78,19 +94,21 @@ def of_line(line: str, row: Mapping[str, Any]) -> Operation:
     operation = of_row(row)
     if len(line) >= SPILL_SIZE and "padding" not in row:
         operation.keep(operation.value)
+        if type(args := spilled_arguments(operation.args)) is SpilledArguments:
+            operation.__class__, operation.args = SpilledOperation, args
     return operation
 
 
 def of_row(row: Mapping[str, Any]) -> Operation:
     """Return the operation that a row describes."""
-    if "padding" in row:
+    if is_padded := "padding" in row:
         row = restored(row)
     error, error_class = upgrade_error(row["outcome"], row["error"], row.get("error_class"))
-    return Operation(
+    return (SpilledOperation if is_padded else Operation)(
         index=row["index"],
         process=row["process"],
         f=row["f"],
-        args=tuple(row["args"]),
+        args=(SpilledArguments if is_padded else tuple)(row["args"]),
         intended=row["intended"],
         invoked=row["invoked"],
         completed=row["completed"],

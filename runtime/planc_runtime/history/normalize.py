@@ -13,7 +13,7 @@ from planc_runtime.history.collection_type_inference import (
 )
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
-from planc_runtime.history.operation import Operation, stored_value
+from planc_runtime.history.operation import Operation, stored_args, stored_value
 from planc_runtime.history.operation_kinds import checked_operations
 from planc_vocabulary.operation_verbs import canonical_verb
 
@@ -36,12 +36,11 @@ def normalize_history(history: History) -> History:
 
 def normalize_operation(operation: Operation) -> Operation:
     """Return an operation in normalized form."""
-    means = operation.means
+    means, args = operation.means, stored_args(operation)
     if means is None:
         verb = canonical_verb(operation.f)
-        return operation if verb == operation.f else _with_verb(operation, verb, operation.args)
-    args = tuple(operation.args[position] for position in means.order)
-    return _with_verb(operation, means.verb, args)
+        return operation if verb == operation.f else _with_verb(operation, verb, args)
+    return _with_verb(operation, means.verb, type(args)(args[each] for each in means.order))
 
 
 def _with_verb(own: Operation, verb: str, args: tuple[object, ...]) -> Operation:

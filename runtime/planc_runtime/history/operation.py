@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_runtime.history.spilled_values import Spilled, loaded, spilled
+from planc_runtime.history.spilled_values import STAND_INS, loaded, loaded_arguments, spilled
 from planc_runtime.interfaces.operation_outcome import Outcome as Outcome
 from planc_runtime.interfaces.reply_class import SERVED, SUCCEEDED, ReplyClass, default_class
 from planc_vocabulary.cluster_tag import ClusterTag
@@ -119,20 +119,22 @@ class Operation:
     def keep(self, value: Any) -> None:
         """Set the result. A large one leaves the memory, and `value` reads it when it is used."""
         self.value = value = spilled(value)
-        if type(value) is Spilled:
+        if type(value) in STAND_INS:
             self.__class__ = SpilledOperation
 
 
-_VALUE_SLOT = vars(Operation)["value"]
+_VALUE_SLOT, _ARGS_SLOT = vars(Operation)["value"], vars(Operation)["args"]
 stored_value: Callable[[Operation], Any] = _VALUE_SLOT.__get__
 """Returns what an operation holds as its value, from which `type(operation)` can build another."""
+stored_args: Callable[[Operation], tuple[Any, ...]] = _ARGS_SLOT.__get__
 
 
 class SpilledOperation(Operation):
-    """An operation whose value may be a `Spilled`. The others need not pay for a property."""
+    """An operation that may hold stand-ins for large values. The others need no properties."""
 
     __slots__ = ()
     value = property(lambda self: loaded(stored_value(self)), _VALUE_SLOT.__set__)
+    args = property(lambda self: loaded_arguments(stored_args(self)), _ARGS_SLOT.__set__)
 
     def __eq__(self, other: object) -> bool:
         return Operation(*(getattr(self, name) for name in Operation.__slots__)) == other

@@ -1,6 +1,7 @@
-"""Storage of large replies in temporary files, from which they are read when something needs them.
+"""Storage of large values in temporary files, from which they are read when something needs them.
 
-As objects, a reply takes six times the size of its text, and most checks never look at it.
+As objects, a reply takes six times the size of its text, and most checks never look at it. The
+values that a load has padded need no file.
 """
 
 import io
@@ -13,6 +14,8 @@ from collections.abc import Iterator
 from contextvars import Context
 from functools import lru_cache
 from typing import Any
+
+from planc_runtime.history.padding_compression import Padded, without_padding
 
 SPILL_SIZE = 1024
 """The size in bytes from which a value leaves the memory."""
@@ -70,6 +73,16 @@ class Spilled:
         return _stored, (self.data(),)
 
 
+STAND_INS = frozenset({Spilled, Padded})
+"""The types that stand for a large value."""
+
+
+class SpilledArguments(tuple[Any, ...]):
+    """The arguments of an operation, of which some are `STAND_INS`."""
+
+    __slots__ = ()
+
+
 class _DataPickler(pickle.Pickler):
     def reducer_override(self, thing: Any) -> Any:
         """Reject an object of the plan's Python, whose copy might differ or fail to load."""
@@ -80,7 +93,11 @@ class _DataPickler(pickle.Pickler):
 
 
 def spilled(value: Any) -> Any:
-    """Return a large value as a `Spilled`, and any other as it is."""
+    """Return a large value as one of the `STAND_INS`, and any other as it is."""
+    if type(value) is str and len(value) < SPILL_SIZE:
+        return value
+    if type(value) is str and (padded := without_padding(value)):
+        return padded
     if not isinstance(value, (str, list, dict, tuple, bytes)):
         return value
     buffer = io.BytesIO()
@@ -89,6 +106,12 @@ def spilled(value: Any) -> Any:
     except pickle.PicklingError, RecursionError, TypeError, AttributeError:
         return value
     return value if buffer.tell() < SPILL_SIZE else _stored(buffer.getvalue())
+
+
+def spilled_arguments(args: tuple[Any, ...]) -> tuple[Any, ...]:
+    """Return arguments as `SpilledArguments` if any of them is large."""
+    kept = SpilledArguments(map(spilled, args))
+    return args if STAND_INS.isdisjoint(map(type, kept)) else kept
 
 
 def _stored(data: bytes) -> Any:
@@ -102,7 +125,14 @@ def _stored(data: bytes) -> Any:
 
 def loaded(value: Any) -> Any:
     """Return the value for which the result of `spilled` stands."""
+    if type(value) is Padded:
+        return value.text()
     return _load(value) if type(value) is Spilled else value
+
+
+def loaded_arguments(args: tuple[Any, ...]) -> tuple[Any, ...]:
+    """Return the arguments for which the result of `spilled_arguments` stands."""
+    return tuple(map(loaded, args)) if type(args) is SpilledArguments else args
 
 
 @lru_cache(maxsize=2)

@@ -16,7 +16,7 @@ from math import inf
 from typing import Any, Protocol
 
 from planc_runtime.history.columnar_buffer import Columns, Completion
-from planc_runtime.history.spilled_values import SPILL_SIZE
+from planc_runtime.history.spilled_values import SPILL_SIZE, spilled
 from planc_runtime.interfaces.client import (
     Connection,
     FailsBack,
@@ -318,7 +318,7 @@ class Client:
                 return True
             try:
                 if data[_IF_LARGE]:
-                    value = run.columns.compact(value)
+                    value = spilled(value)
                 kind, process = choose(), self._process
                 args = kind.arguments(process)
                 self._index = go_on(self._index, now, ending, value, kind.invocation, process, args)

@@ -16,6 +16,7 @@ from typing import Any
 from planc_runtime.history.columnar_buffer import Invocation
 from planc_runtime.history.operation_kinds import FLOW, KIND
 from planc_runtime.history.padding_compression import FILL
+from planc_runtime.history.spilled_values import SPILL_SIZE
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.fault_state import FaultReader
@@ -284,7 +285,8 @@ def invocation_of(shape: OperationShape, spec: LoadSpec) -> Invocation:
     """Return the history's descriptor of an operation in a workload."""
     means = shape.meaning if spec.subscribed else explicit_meaning(shape.name, shape.meaning)
     extra = {KIND: FLOW} if shape.requests else None
-    return Invocation(shape.name, spec.name, means, extra, spec.cluster_tag)
+    may_be_large = max(spec.values.low or 0, spec.values.high or 0) >= SPILL_SIZE
+    return Invocation(shape.name, spec.name, means, extra, spec.cluster_tag, may_be_large)
 
 
 def explicit_meaning(name: str, meaning: Meaning) -> Meaning | None:

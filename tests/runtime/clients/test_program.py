@@ -193,10 +193,13 @@ def test_only_a_refusal_moves_an_operation_to_the_next_node(tmp_path: Path) -> N
         ("say(outcome='fail', **{'class': 'timeout'})", "a class other than"),
         ("say(outcome='ok', id=99)", "not waiting for an answer"),
         ("say(outcome='fail'); say(outcome='ok')", "not waiting for an answer"),
-        ("print('x' * (65 << 20), end='', flush=True)", "more than 64 MiB"),
+        ("print('x' * (2 << 20), end='', flush=True)", "more than 1 MiB"),
     ],
 )
-def test_a_violation_of_the_protocol_is_an_error(tmp_path: Path, script: str, words: str) -> None:
+def test_a_violation_of_the_protocol_is_an_error(
+    tmp_path: Path, script: str, words: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("planc_runtime.clients.programs.program_process.MAX_LINE", 1 << 20)
     with pytest.raises(CannotRun, match=words):
         replies(tmp_path, script, PID)
 

@@ -49,7 +49,7 @@ def test_a_request_with_an_endless_reply_has_an_unknown_effect(project: Project,
     [history] = project.root.glob("reports/**/scenarios/*/history.jsonl")
     rows = map(json.loads, history.read_text().splitlines())
     assert {(each["outcome"], each["error"]) for each in rows} == {
-        ("unknown", "the reply is larger than 64MiB, which is planc's limit")
+        ("unknown", "the reply is larger than 256MiB, which is planc's limit")
     }
 
 

@@ -7,10 +7,8 @@ from typing import Any
 from planc import model as m
 from planc_vocabulary import decimals
 
-LARGEST = 2**63
-"""The largest accepted magnitude, which is about that of a 64-bit integer. More is a typing
-error.
-"""
+LARGEST = 2**128
+"""The largest accepted magnitude, which admits any id of 128 bits. More is a typing error."""
 
 
 def _power(base: float, exponent: float) -> Any:

@@ -1,6 +1,7 @@
 """Workload runner, which assigns hosts to a workload's clients and drives their load."""
 
 import asyncio
+import math
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractAsyncContextManager, contextmanager, nullcontext
 from dataclasses import dataclass, replace
@@ -42,8 +43,12 @@ lazy from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 lazy from planc_runtime.engine.clients.forgotten_keys import mark_forgotten_keys
 lazy from planc_runtime.engine.loads.divisions import DivisionWatcher
 lazy from planc_runtime.engine.loads.flow_claims import FlowClaims
+lazy from planc_runtime.engine.loads.history_size import require_memory
 lazy from planc_runtime.engine.loads.process_pool import drive_in_processes
 lazy from planc_runtime.engine.loads.subscriptions import SubscriptionRunner
+
+_MANY = 1_000_000
+"""The number of operations from which the memory for their history may be lacking."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,6 +117,8 @@ class LoadRunner:
         endpoints = self._endpoints(workload, nodes)
         planned = self.planner.plan(workload, order, len(endpoints))
         spec, seconds = planned.spec, order.seconds
+        if not order.may_end_early and _MANY < (count := spec.operations_in(seconds)) < math.inf:
+            require_memory(workload.name, count)
         if seconds is None and spec.limit and spec.rate and spec.rate.end > 0:
             self.context.allow_time(spec.rate.when(spec.limit))
         parts = 1 if planned.is_aimed else self._processes(workload, spec.clients)
