@@ -45,7 +45,7 @@ class _Expansions:
     """A cache that keeps each string for as long as something else refers to it.
 
     A checker that holds all reads therefore holds each written value once, and code that only looks
-    at each value holds none. A string has no weak references, so its reference count stands in.
+    at each value holds none. Strings have no weak references, so the cache counts references.
     """
 
     def __init__(self) -> None:
