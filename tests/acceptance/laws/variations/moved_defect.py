@@ -32,6 +32,9 @@ def restarted_node(rng: Random) -> Cases:
 
 def node_without_a_number_of_clients(rng: Random) -> Cases:
     first, second = rng.choice((node, restarted_node))(rng)
+    # A silent node loses its only client after one timeout, which a limit of 1% rightly allows.
+    while first.problem == "errors" and first.defect.effect == "hangs":
+        first, second = node(rng)
     return replace(first, clients=None), replace(second, clients=None)
 
 
