@@ -181,3 +181,22 @@ def test_file_with_errors_is_not_formatted() -> None:
         format_source('plan "x"\nlet a = = 1\n')
 
     assert [each.code for each in caught.value.diagnostics] != []
+
+
+def test_a_row_of_a_table_may_continue_on_another_line() -> None:
+    text = """plan "p"
+
+scenario "s {a}" {
+  cases
+    | a  | b        | c |
+    | 1  | { x: 1,
+    y: 2 } | 3 |
+    | 22 | { x: 1 } | 3 | xfail "bug"
+  expect a > 0
+}
+"""
+    formatted = format_source(text)
+
+    assert formatted.split() == text.split()
+    assert '    | 22 | { x: 1 } | 3 | xfail "bug"\n' in formatted
+    assert format_source(formatted) == formatted

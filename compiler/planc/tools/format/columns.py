@@ -1,7 +1,7 @@
 """Formatter pass that aligns consecutive settings, table rows and trailing comments in columns."""
 
 from collections.abc import Iterator, Sequence
-from itertools import groupby
+from itertools import groupby, zip_longest
 
 from planc.syntax.token_recorder import Token
 from planc.tools.format.deadlines import operand_end
@@ -155,11 +155,14 @@ def _cells(tokens: Sequence[Token]) -> list[str]:
 
 
 def _table(rows: list[list[str]]) -> list[str]:
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return [
-        "".join(f"| {cell:<{width}} " for cell, width in zip(row, widths, strict=True)).rstrip()
-        for row in rows
-    ]
+    """A row that continues on another line has fewer cells. Its last one is open, like a mark."""
+    columns = zip_longest(*(row[:-1] for row in rows), fillvalue="")
+    widths = [max(map(len, column)) for column in columns]
+    lines = []
+    for *closed, last in rows:
+        cells = (f"| {cell:<{width}} " for cell, width in zip(closed, widths, strict=False))
+        lines.append(f"{''.join(cells)}| {last}".rstrip())
+    return lines
 
 
 def _runs_of_comments(lines: Sequence[Line], texts: Sequence[str]) -> Iterator[list[int]]:
