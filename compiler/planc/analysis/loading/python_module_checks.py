@@ -2,13 +2,13 @@
 
 import posixpath
 from pathlib import Path
-lazy import tomllib
 
 from planc.diagnostics import Severity, nearest
 from planc.source.span import Span
 from planc_host import bundled_libraries
 from planc_host.program_lookup import find_module, import_advice, install_module
 lazy from planc.analysis.loading.project_loader import Project, SourceTree
+lazy from planc.config.pytest_settings import read_pytest_settings
 
 _MODULE_SUFFIXES = (".py", "/__init__.py")
 
@@ -75,10 +75,12 @@ class PythonModules:
 
 
 def pythonpath(root: Path) -> list[Path]:
-    """Return the directories that pytest's `pythonpath` in pyproject.toml adds."""
-    try:
-        text = (root / "pyproject.toml").read_text("utf-8")
-        options = tomllib.loads(text)["tool"]["pytest"]["ini_options"]["pythonpath"]
-    except OSError, ValueError, KeyError, TypeError:
-        return []
-    return [root / str(each) for each in (options.split() if isinstance(options, str) else options)]
+    """Return the directories that pytest's setting `pythonpath` adds."""
+
+    def read(path: str) -> bytes | None:
+        try:
+            return (root / path).read_bytes()
+        except OSError:
+            return None
+
+    return [root / each for each in read_pytest_settings([""], read).values.get("pythonpath", ())]

@@ -9,6 +9,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from planc.config import CONFIGS
+from planc.config.pytest_settings import PytestSettings
 from planc.tools.diff.check_code import data_files, pytest_modules
 from planc.tools.diff.check_code.file_contents import (
     JAVASCRIPT,
@@ -16,7 +17,7 @@ from planc.tools.diff.check_code.file_contents import (
     content_digest,
     without_comments,
 )
-from planc.tools.diff.check_code.pytest_settings import PytestSettings, settings_for
+from planc.tools.diff.check_code.pytest_settings import named_plugins, settings_for
 from planc.tools.diff.check_code.python_modules import (
     Import,
     Module,
@@ -83,7 +84,7 @@ def read_reference(
 def read_plugins(modules: Modules, paths: Iterable[str], settings: PytestSettings) -> CheckCode:
     """Return what some conftest.py files and the configured plug-ins do to every test."""
     reader = _Reader(modules, "", ())
-    plugins = pytest_modules.plugins_of(modules, paths, settings.plugins)
+    plugins = pytest_modules.plugins_of(modules, paths, named_plugins(settings))
     # A conftest.py imports the system for the sake of other tests.
     reader.tested = modules.tree.paths - {each.path for each in plugins}
     reader.found.units.add(reader.hooks(plugins, settings))
@@ -234,7 +235,7 @@ class _Reader:
 
     def _add_test_module(self, path: str, settings: PytestSettings, *, by_name: bool) -> None:
         around = [path, *(joined(each, "conftest.py") for each in ancestors(path))]
-        plugins = pytest_modules.plugins_of(self.modules, around, settings.plugins)
+        plugins = pytest_modules.plugins_of(self.modules, around, named_plugins(settings))
         shared = digest(self.hooks(plugins, settings), settings.values)
         self.found.units.add(shared)
         for name, test in pytest_modules.tests_of(plugins[0]):
