@@ -201,7 +201,7 @@ PAIRS = "for a, b in zip(rows.id, rows.text) { expect a != none }"
     [
         (ALL, ALL.replace("> 0", "> -1")),
         (ALL, ALL.replace("!= 7", "== 7")),
-        (ALL, ALL.replace(" if r.id != 7", "")),
+        (ALL, ALL.replace("!= 7", "> -7")),
         (ALL, ALL.replace("in rows", "in rows[1:]")),
         (ALL, ALL.replace("all", "any")),
         (PAIRS, PAIRS.replace("a, b", "b, a")),

@@ -349,7 +349,7 @@ def test_a_comment_is_never_too_long_for_github(
 
     out = diff(capfd, "--against", "main", "--format", "markdown")[1]
     assert len(out) < 65_536
-    assert "more plans: run `planc diff`" in out
+    assert "more changes: run `planc diff`" in out
 
 
 @pytest.mark.parametrize(

@@ -62,7 +62,8 @@ def test_a_graceful_restart_in_place_of_a_crash_is_weaker(
 def test_an_edit_that_repeats_a_later_statement_changes_no_order(tmp_path: Path) -> None:
     old, new = (f"crash n1 for {each}\n{READY}\ncrash n1 for 2s" for each in ("1s", "2s"))
 
-    assert verdicts(tmp_path, old, new) == [Verdict.STRONGER]
+    assert verdicts(tmp_path, new, old) == [Verdict.WEAKER]
+    assert verdicts(tmp_path, old, new) == [Verdict.DIFFERENT]  # The checks below come later.
 
 
 @pytest.mark.parametrize(

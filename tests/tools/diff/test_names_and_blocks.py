@@ -97,6 +97,11 @@ STOPPED = {
     ),
     "a wait in steps": ("restart n1; expect n1.running", "; ", "; rest(); "),
     "a check that writes moves": (f"{CHECK}; {WRITE}", "", f"{WRITE}; {CHECK}"),
+    "a check that takes time moves up": (
+        f"expect n1.running; {CHECK}",
+        "",
+        f"{CHECK}; expect n1.running",
+    ),
     "a new check that writes": (CHECK, "", f"{WRITE}; {CHECK}"),
     "a wider range of values": (f"expect {COUNT} in 1..5", "5", "9"),
 }
@@ -136,10 +141,10 @@ PASSED = {
         f"{RUN} {{ always n3.running; at 0.5s restart n1 }}",
     ),
     "a measure beside another": (f"{RUN}; {LIMIT}; {RUN}; {LIMIT}", "; run", "; judge(); run"),
-    "checks that only read move": (
-        f"{CHECK}; expect n1.running",
+    "checks that take no time move": (
+        "expect n2.running; expect n1.running",
         "",
-        f"expect n1.running; {CHECK}",
+        "expect n1.running; expect n2.running",
     ),
     "a narrower range of values": (f"expect {COUNT} in 1..5", "5", "3"),
 }

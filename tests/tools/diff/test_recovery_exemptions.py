@@ -203,8 +203,13 @@ def test_a_fallback_of_triggers_is_weaker(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("edit", STRENGTHENING)
-def test_an_edit_that_adds_no_exemption_stays_stronger(edit: Edit, tmp_path: Path) -> None:
-    assert {each.verdict for each in changes(tmp_path, edit)} == {Verdict.STRONGER}
+def test_an_edit_that_adds_no_exemption_names_none(edit: Edit, tmp_path: Path) -> None:
+    """It is stronger, unless it can hide a defect in another way, such as by taking time."""
+    found = changes(tmp_path, edit)
+
+    assert found
+    assert all(each.verdict is Verdict.STRONGER or each.caveat for each in found)
+    assert not any(caveat_of(row) in each.subject for each in found for row in RULES)
 
 
 def test_only_the_responsible_change_gets_the_caveat(tmp_path: Path) -> None:

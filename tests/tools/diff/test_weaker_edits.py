@@ -271,6 +271,7 @@ def test_an_invariant_that_begins_after_the_faults_is_weaker(tmp_path: Path) -> 
         ("nodes 3 of", "nodes 5 of"),
         ("10/s to 100/s", "50/s to 500/s"),
         ("crash n2 for 5s", "crash n2 for 6s"),
+        ("run load for 5s\n", "run load for 50s\n"),
         ("  wait 100ms\n", "  wait until n1.running within 9s\n  wait 100ms\n"),
     ],
 )
@@ -282,7 +283,6 @@ def test_an_edit_that_can_hide_a_defect_is_not_stronger(old: str, new: str, tmp_
     ("old", "new"),
     [
         ("< 800ms", "< 80ms"),
-        ("run load for 5s\n", "run load for 50s\n"),
         ("in [1, 2]", "in [1, 2, 3]"),
     ],
 )

@@ -6,6 +6,7 @@ a `let` in it differs, `Differ.add` attributes the change to that `let`.
 """
 
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from itertools import count
 from typing import Any
@@ -15,6 +16,7 @@ from planc.source.span import Span
 from planc.tools.diff.change import DIFFERENT, STRONGER, Change, Verdict, combine_verdicts
 from planc.tools.diff.conditions.stricter_edit_caveats import Caveat, either
 from planc.tools.diff.normalization.canonical_form import Canonicalizer, Env, Form
+from planc.tools.diff.normalization.model_fields import ranked_fields
 from planc.tools.diff.revisions.revision_snapshot import Revision
 
 
@@ -159,6 +161,34 @@ class Differ:
         """Add a *different* change for a value that has no order of strictness."""
         if not self.same(old, new, scope):
             self.add(DIFFERENT, kind, subject, old, new, scope)
+
+    @contextmanager
+    def completed(
+        self, kind: str, subject: str, old: m.Part, new: m.Part, scope: Scope
+    ) -> Iterator[None]:
+        """Compare two parts in the block, and then report what no rule of it has ranked."""
+        first = len(self.found)
+        yield
+        is_reported = any(each.change.verdict is DIFFERENT for each in self.found[first:])
+        if not is_reported and self.differ_unranked(old, new, scope):
+            self.add(DIFFERENT, kind, subject, old, new, scope)
+
+    def differ_unranked(self, old: m.Part, new: m.Part, scope: Scope) -> bool:
+        """Return whether two parts differ in a field for which no comparison has a rule."""
+        before = self.old_canon.others(old, scope.old, ranked_fields(old))
+        if before != self.new_canon.others(new, scope.new, ranked_fields(new)):
+            return True
+        return any(self.differ_unranked(*pair, scope) for pair in _ranked_children(old, new))
+
+
+def _ranked_children(old: m.Part, new: m.Part) -> Iterator[tuple[m.Part, m.Part]]:
+    """Yield the parts that the comparison of their owners ranks, and not one of their own."""
+    for name in ranked_fields(old).split():
+        values = (getattr(each, name, None) for each in (old, new))
+        for one, other in zip(*(e if type(e) is tuple else (e,) for e in values), strict=False):
+            is_apart = isinstance(one, m.Statement | m.Declaration | m.Scenario) and name != "poll"
+            if isinstance(one, m.Part) and type(one) is type(other) and not is_apart:
+                yield from [(one, other)] if ranked_fields(one) else []
 
 
 def lets_of(side: Revision, part: Any) -> list[str]:

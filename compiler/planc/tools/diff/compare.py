@@ -3,10 +3,10 @@ the list of changes.
 
 match entities -> compare headers, scenarios and declarations -> attribute changes to `let`
                -> find the affected scenarios -> find new exemptions from recovery
-               -> apply the acceptances -> sort
+               -> merge the changes of one edit -> apply the acceptances -> sort
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from planc import model as m
@@ -24,7 +24,7 @@ from planc.tools.diff.change import (
     ScenarioRef,
     Verdict,
 )
-from planc.tools.diff.change_collector import Differ, PendingChange
+from planc.tools.diff.change_collector import Differ, PendingChange, Scope
 from planc.tools.diff.change_contents import Contents
 from planc.tools.diff.check_code.comparison import compare_check_code, compare_pytest
 from planc.tools.diff.check_code.renaming import with_current_references
@@ -35,7 +35,9 @@ from planc.tools.diff.files import referenced_code_comparison
 from planc.tools.diff.files.command_file_comparison import OwnerPair, compare_command_files
 from planc.tools.diff.files.config_comparison import compare as compare_settings
 from planc.tools.diff.files.coverage_comparison import compare_coverage
+from planc.tools.diff.files.doubles import files_of_doubles
 from planc.tools.diff.recovery.comparison import with_new_exemptions
+from planc.tools.diff.repeated_changes import merged
 from planc.tools.diff.revisions.declaration_usage import DeclarationUsage
 from planc.tools.diff.revisions.revision_snapshot import Revision, Snapshot
 from planc.tools.diff.scenarios.scenario_comparison import (
@@ -155,7 +157,7 @@ class _Comparator:
             self.old.snapshot, self.new.snapshot, self.matches
         )
         removals = Removals.between(self.old, self.new)
-        judged = (self.unless_only_new(_with_caveat(each)) for each in self.found)
+        judged = (self.unless_only_new(_with_caveat(each)) for each in merged(self.found))
         found = [self.allowed(each, removals) for each in judged]
         settings = compare_settings(self.old.snapshot.settings, self.new.snapshot.settings)
         listed = (*removals.listed(found), *settings)
@@ -200,15 +202,27 @@ class _Comparator:
         if scenario_ref not in self._parts:
             found = self._scenarios.get(scenario_ref)
             parts = list(m.walk_scenario(found.plan, found.scenario)) if found else []
-            loads = (e for e in parts if isinstance(e, m.Run) and e.duration is not None)
-            run = [self.new.declarations.get(e.key) for load in loads for e in load.workloads]
-            self._parts[scenario_ref] = [*parts, *(e for e in run if isinstance(e, m.Suite))]
+            self._parts[scenario_ref] = [*parts, *self.loads(parts)]
         return self._parts[scenario_ref]
+
+    def loads(self, parts: Iterable[m.Part]) -> Iterator[m.Part]:
+        """Yield the workloads with the flows that they send, and the test commands that repeat."""
+        for run in (each for each in parts if isinstance(each, m.Run)):
+            for load in (self.new.declarations.get(each.key) for each in run.workloads):
+                if isinstance(load, m.Suite) and run.duration is not None:
+                    yield load
+                elif isinstance(load, m.Workload):
+                    yield load
+                    client, mix = self.new.declarations.get(load.client.key), dict(load.mix)
+                    for each in client.operations if isinstance(client, m.Client) else ():
+                        if isinstance(each.action, m.Flow) and (not mix or mix.get(each.name)):
+                            yield each.action
 
     def files_of_services(self) -> None:
         reported: set[str] = set()
+        doubles = files_of_doubles(self.old) | files_of_doubles(self.new)
         for change, paths in referenced_code_comparison.compare(
-            self.old, self.new, self.reaches[1], self.matches.files
+            self.old, self.new, self.reaches[1], self.matches.files, doubles
         ):
             self.found.append(change)
             reported.update(paths)
@@ -218,7 +232,7 @@ class _Comparator:
             for a, b in self.matches.scenario_pairs
             if a and b
         )
-        self.found += compare_command_files(self.old, self.new, owners, reported)
+        self.found += compare_command_files(self.old, self.new, owners, reported, doubles)
 
     # --- plans ----------------------------------------------------------------------------------
 
@@ -231,6 +245,8 @@ class _Comparator:
             texts = (text_of_seed(old.seed), text_of_seed(new.seed))
             differ.add(DIFFERENT, "seed", "the seed", texts=texts)
         compare_simulators(differ, old, new, (None, None))
+        if differ.differ_unranked(old, new, Scope()):
+            differ.add(DIFFERENT, "header", "a setting")
         for field_name, before, after in (
             ("owner", old.owner, new.owner),
             ("about", old.about, new.about),

@@ -4,7 +4,8 @@ values that each accepts.
 A condition refers to subjects such as `reply.code` or `count(leaders(store))`. Only finitely many
 values of a subject can make a difference: the constants that it is compared with, and one value
 between each pair of them. Both conditions are evaluated for all of these values. The values that
-only one of them accepts show which one is stricter.
+only one of them accepts show which one is stricter. If the subjects differ, `monotony` may still
+find a proof.
 """
 
 import math
@@ -16,7 +17,6 @@ from typing import Any
 from planc.tools.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict
 from planc.tools.diff.conditions import regex_samples
 from planc.tools.diff.conditions.boundary_values import (
-    MEASURED,
     UNKNOWN,
     Comparands,
     RandomRange,
@@ -24,9 +24,9 @@ from planc.tools.diff.conditions.boundary_values import (
     constant_of,
     items,
 )
-from planc.tools.diff.conditions.strictness import field
-from planc.tools.diff.normalization.canonical_form import UNSIGNED, Form, flat
-from planc_vocabulary.measures import MEASURES
+from planc.tools.diff.conditions.monotony import Prover, is_unsigned
+from planc.tools.diff.conditions.strictness import field, is_whole_cluster
+from planc.tools.diff.normalization.canonical_form import Form, flat, leaves
 
 Assignment = Mapping[Form, Any]
 """A value for each subject."""
@@ -39,6 +39,8 @@ _BOUND_KEY: Form = ("end",)
 """The key under which an assignment selects the lower or upper bound of random ranges."""
 _MAX_ASSIGNMENTS = 20_000
 """The maximum number of value combinations to evaluate."""
+_MAX_PROOF_SIZE = 1_000
+"""The most scalars in two conditions for which `monotony` tries each pair of their parts."""
 _COMPARISON_OPERATORS: Mapping[str, Callable[[Any, Any], bool]] = {
     "==": operator.eq,
     "!=": operator.ne,
@@ -48,8 +50,31 @@ _COMPARISON_OPERATORS: Mapping[str, Callable[[Any, Any], bool]] = {
 _MIRRORED: Mapping[str, Callable[[Any, Any], bool]] = {"<": operator.gt, "<=": operator.ge}
 
 
-def compare_conditions(old: Form, new: Form, columns: Columns = NO_COLUMNS) -> Verdict | None:
-    """Return the verdict of replacing one condition with another, or None if they are identical."""
+def compare_conditions(
+    old: Form, new: Form, columns: Columns = NO_COLUMNS, *, is_check: bool = False
+) -> Verdict | None:
+    """Return the verdict of replacing one condition with another, or None if they are identical.
+
+    A check does not pass for lack of requests, whereas `all` of none is true anywhere else.
+    """
+    verdict = _compare_by_values(old, new, columns)
+    if verdict is not DIFFERENT or len(leaves((old, new))) > _MAX_PROOF_SIZE:
+        return verdict
+
+    def by_values(given: Form, wanted: Form) -> bool:
+        return _compare_by_values(given, wanted, columns) in (None, NEUTRAL, WEAKER)
+
+    def has_items(items: Form) -> bool:
+        return is_whole_cluster(items) or (is_check and items[:2] == ("apply", "requests_of"))
+
+    prover = Prover(by_values, has_items)
+    if prover.implies(new, old):
+        return NEUTRAL if prover.implies(old, new) else STRONGER
+    # A weakening needs no proof, so an empty list may be an exception to it.
+    return WEAKER if Prover(by_values, lambda _: True).implies(old, new) else DIFFERENT
+
+
+def _compare_by_values(old: Form, new: Form, columns: Columns) -> Verdict | None:
     if old == new:
         return None
     old, new = _as_ratios(old), _as_ratios(new)
@@ -77,7 +102,7 @@ def _as_ratios(form: Form) -> Form:
             return (op, *map(_as_ratios, parts))
         case ("<" | "<=" as op, left, right):
             (low, a), (high, b) = _scaled(left), _scaled(right)
-            if low > 0 and high > 0 and any(map(_is_unsigned, (a, b))) and "=" not in (a[0], b[0]):
+            if low > 0 and high > 0 and any(map(is_unsigned, (a, b))) and "=" not in (a[0], b[0]):
                 if repr(a) < repr(b):
                     return op, ("ratio", a, b), ("=", "number", high / low)
                 return op, ("=", "number", low / high), ("ratio", b, a)
@@ -100,17 +125,6 @@ def _scaled(form: Form) -> tuple[float, Form]:
     return 1.0, form
 
 
-def _is_unsigned(form: Form) -> bool:
-    match form:
-        case (kind, _, str() as name) if kind == MEASURED:
-            return not MEASURES[name].signed
-        case (kind, _) if kind == UNSIGNED:
-            return True
-        case ("Measure", *_):
-            return not MEASURES[field(form, "name")].signed
-    return False
-
-
 def subjects(form: Form) -> frozenset[Form]:
     """Return the subjects of a condition."""
     space = _ValueSpace()
@@ -126,7 +140,7 @@ def _compare_remainders(old: Form, new: Form, columns: Columns) -> Verdict:
         added = [each for each in after if each not in before]
         if len(removed) < len(before) and (len(before) > 1 or len(after) > 1):
             if removed and added:
-                return compare_conditions((op, *removed), (op, *added), columns) or DIFFERENT
+                return _compare_by_values((op, *removed), (op, *added), columns) or DIFFERENT
             removal_verdict = WEAKER if op == "and" else STRONGER
             return removal_verdict if removed else removal_verdict.mirrored
     return DIFFERENT
@@ -164,6 +178,11 @@ class _ValueSpace:
                 return self.search(whole, part)
             case ("matches", text, pattern, *flags):
                 return self.match(text, pattern, flags[0] if flags else 0)
+            case ("Conditional", *_):
+                guard, then, otherwise = (
+                    field(form, e) for e in ("condition", "then", "otherwise")
+                )
+                return self.test(("or", ("and", guard, then), ("and", ("not", guard), otherwise)))
             case ("=", "bool", bool() as value):
                 return lambda assignment: value
         self.about(form).constants += [True, False]

@@ -1,27 +1,43 @@
 """Rules that detect when a seemingly stricter plan edit, such as a longer run, can make an
 expectation easier to pass.
 
-A longer run finds more bugs, but it also dilutes an outage in `availability >= 95%`. Such an edit
-is reported as *different*, with the reason, if the scenario has an expectation that the edit can
-make easier. The opposite edit remains *weaker*, so that the gate does not miss it.
+A stricter check of the same run hides nothing. But an edit that changes the run can: more load
+dilutes an average, and a step that takes time lets the system catch up before a later check. Such
+an edit is reported as *different*, with the reason, if the scenario has a check that it can make
+easier. The opposite edit remains *weaker*, so that the gate does not miss it.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
+from itertools import dropwhile
+from math import inf
 
 from planc import model as m
 from planc.analysis.expressions.constant_folding import number_of
+from planc.tools.diff.conditions.demanded_events import (
+    demands_an_event,
+    has_observed_limit,
+    is_perfect,
+)
+from planc.tools.diff.conditions.step_places import CHECKS, Place, place_of
+from planc.tools.diff.normalization.side_effects import (
+    Find,
+    expanded_parts,
+    is_fault,
+    observes_system,
+    slow_parts,
+)
+from planc_vocabulary.faults import FAULTS, SELF_HEALING
 from planc_vocabulary.measures import MEASURES
 
 Parts = Sequence[m.Part]
-"""All parts of a scenario and of its declared faults, and the test commands that are its load."""
+"""All parts of a scenario and of its named blocks, with its workloads and their flows."""
 Caveat = Callable[[Parts], str]
 """Returns how an edit can make a scenario easier to pass, or "" if it cannot."""
 
 _RATIO_MEASURES = [row.name for row in MEASURES.values() if row.type == "percent"]
 _RATE_MEASURES = [row.name for row in MEASURES.values() if row.type in ("rate", "bandwidth")]
-WAITING = (m.Eventually, m.WaitUntil, m.Stays, m.RepeatUntil)
 _EXTREMES = ("max", "min", "p100", "increase")
-_FIXED_WINDOWS = ("during faults", "before faults", "between")
+_MORE_TIME = "the system gets more time before a later check"
 
 
 def is_average(measure: m.Measure) -> bool:
@@ -38,119 +54,224 @@ def either(*caveats: Caveat) -> Caveat:
     return lambda parts: next(filter(None, (each(parts) for each in caveats)), "")
 
 
-def longer_load(parts: Parts) -> str:
-    if _has_faults(parts):
-        for measure in _averages(parts):
-            if measure.window is None or measure.window.form not in _FIXED_WINDOWS:
-                return f"more operations dilute the faults in `{measure.name}`"
-    return expected_failure(parts)
+def expected_failure(parts: Parts) -> str:
+    """The caveat of any harsher condition."""
+    if has_observed_limit(parts):
+        return "a limit that is taken from the run can become looser"
+    return "an event that a check demands becomes more likely" if demands_an_event(parts) else ""
+
+
+# --- load ---
 
 
 def heavier_load(parts: Parts) -> str:
-    for each in parts:
-        counts = isinstance(each, m.ExpectMeasure) and each.measure.name in (
-            *_RATE_MEASURES,
-            "metric",
-        )
-        if counts and isinstance(each, m.ExpectMeasure) and each.form in (">", ">=", "within"):
-            return f"more load raises `{each.measure.name}` towards its limit"
+    for measure in _averages(parts):
+        return f"more operations dilute the bad ones in `{measure.name}`"
+    if any(isinstance(each, m.Workload) and each.operations for each in parts):
+        return "a load with a number of `operations` ends sooner"
     return expected_failure(parts)
 
 
-def other_load(parts: Parts) -> str:
-    for measure in _averages(parts):
-        if measure.of is None or measure.workload is None:
-            return f"other operations dilute `{measure.name}`"
-    return heavier_load(parts)
+def longer_load(run: m.Run | None = None) -> Caveat:
+    """Return the caveat of extending a run, or any run of the scenario."""
+
+    def caveat(parts: Parts) -> str:
+        for measure in _averages(parts):
+            if not _has_fixed_end(measure.window):
+                return f"more operations dilute the bad ones in `{measure.name}`"
+        find = _finder(parts)
+        for each in [run] if run else (e for e in parts if isinstance(e, m.Run)):
+            # A property also judges the requests of the added time, so nothing catches up unseen.
+            later = (e for e in _place(parts, each).later if not _is_property(e))
+            if any(observes_system(find, e) for e in later):
+                return _MORE_TIME
+        return expected_failure(parts)
+
+    return caveat
 
 
-def more_faults(parts: Parts) -> str:
-    for each in parts:
-        if isinstance(each, m.Window) and each.form in ("outside faults", "before faults"):
-            return f"less of the run is `{each.form}`"
-        if isinstance(each, m.Suite):
-            return f"the tests of `{each.name}` may fail during and shortly after a fault"
-        if isinstance(each, m.ExpectNoLogLine) and each.excepted:
-            return "more log lines are exempt"
-        if isinstance(each, m.Measure) and each.name.endswith("growth"):
-            return f"a restart resets `{each.name}`"
-    for measure in _averages(parts):
-        if measure.window is not None and measure.window.form == "during faults":
-            return f"more time `during faults` dilutes `{measure.name}`"
-    return expected_failure(parts)
+def _has_fixed_end(window: m.Window | None) -> bool:
+    if window is None:
+        return False
+    return window.form == "before faults" or isinstance(window.until, m.Constant)
+
+
+def _averages(parts: Parts) -> Iterator[m.Measure]:
+    bounds = (each for each in parts if isinstance(each, m.ExpectMeasure))
+    perfect = {id(each.measure) for each in bounds if is_perfect(each)}
+    measures = (each for each in parts if isinstance(each, m.Measure))
+    return (each for each in measures if is_average(each) and id(each) not in perfect)
 
 
 def more_nodes(parts: Parts) -> str:
-    if _has_faults(parts):
+    if any(isinstance(each, m.FaultInjection) for each in parts):
         return "more nodes tolerate more faults"
-    return other_load(parts) and "more nodes share the load"
+    return heavier_load(parts) and "more nodes share the load"
 
 
 def shorter_timeout(seconds: float | None) -> Caveat:
     """Return the caveat of lowering a timeout to the given number of seconds."""
 
     def caveat(parts: Parts) -> str:
+        limits = {
+            id(e.measure): number_of(e.value) for e in parts if isinstance(e, m.ExpectMeasure)
+        }
         for each in parts:
-            if isinstance(each, m.ExpectMeasure) and each.measure.name == "latency":
-                limit = number_of(each.value)
+            if isinstance(each, m.Measure) and each.name == "latency":
+                limit = limits.get(id(each))
                 if seconds is None or limit is None or seconds <= limit:
                     return "a response slower than the latency limit is no longer observed"
-        if any(isinstance(each, m.ExpectHistory) for each in parts):
+        if any(isinstance(e, m.ExpectHistory | m.CrossServiceCheck | m.Flow) for e in parts):
             return "the history no longer records the results of slow responses"
         return expected_failure(parts)
 
     return caveat
 
 
-def of_statements(statements: object) -> Caveat:
-    """Return the caveat of adding some statements or executing them more often."""
-    parts = list(m.walk(statements))
-    found: list[Caveat] = []
-    if any(isinstance(each, m.FaultInjection | m.FaultUse) for each in parts):
-        found.append(more_faults)
-    if any(isinstance(each, m.Run) for each in parts):
-        found += [other_load, longer_load]
-    if any(isinstance(each, m.For) and each.largest for each in parts):
-        found.append(always("a scenario with `find largest` gets no stress run"))
-    if any(isinstance(each, m.ExpectLevelsOff) for each in parts):
-        found.append(always("with more samples, a number may grow for longer before it levels off"))
-    own = {each.name for each in parts if isinstance(each, m.Bind) and not each.is_update}
-    if any(isinstance(each, m.Bind) and each.name not in own for each in parts):
-        found.append(always("it sets a variable that other lines read"))
-    waiting = (each for each in parts if isinstance(each, WAITING))
-    return either(*found, *map(later_steps, waiting))
+# --- faults ---
 
 
-def later_steps(step: m.Item) -> Caveat:
-    """Return the caveat of a step that takes time or changes state before later checks."""
+def more_faults(parts: Parts) -> str:
+    """The caveat of faults that cover more of the time."""
+    for each in parts:
+        match each:
+            case m.Window(form="outside faults" | "before faults" | "after heal"):
+                return f"less of the run is `{each.form}`"
+            case m.Window(since=str()) | m.Window(until=str()):
+                return "a window that the faults delimit moves"
+            case m.ExpectNoLogLine() if each.excepted:
+                return "more log lines are exempt"
+    for measure in _averages(parts):
+        if measure.window is not None and measure.window.form == "during faults":
+            return f"more time `during faults` dilutes `{measure.name}`"
+    return more_victims(parts)
+
+
+def more_victims(parts: Parts) -> str:
+    for each in parts:
+        match each:
+            case m.Suite():
+                return f"the tests of `{each.name}` may fail during and shortly after a fault"
+            case m.Flow():
+                return "a flow may stop during a fault, and then skips its checks"
+            case m.Measure() if each.target is not None:
+                return f"a restart resets `{each.name}`"
+    return expected_failure(parts)
+
+
+def fault_until_end(step: m.Item) -> Caveat:
+    """Return the caveat of a step whose faults are new, last longer or hit more nodes."""
 
     def caveat(parts: Parts) -> str:
-        after = (
-            each
-            for each in parts
-            if isinstance(each, m.Eventually | m.ExpectCondition | m.ExpectPython | m.Stays)
-            and each.span.path == step.span.path
-            and each.span.start >= step.span.end
-        )
-        return "later conditions can benefit from it" if next(after, None) else ""
+        inner = list(expanded_parts(_finder(parts), step))
+        lasting = max((_duration(e) for e in inner if isinstance(e, m.FaultInjection)), default=0)
+        delays = [each.when for each in inner if isinstance(each, m.At)]
+        for block, start in _place(parts, step).timelines:
+            latest = max((_seconds(each) for each in (start, *delays) if each), default=0)
+            if isinstance(block, m.Run) and latest + lasting >= (number_of(block.duration) or inf):
+                return "it lasts until the load ends, so the checks see less of the healthy system"
+        return ""
 
     return caveat
 
 
-def _averages(parts: Parts) -> Iterator[m.Measure]:
-    return (each for each in parts if isinstance(each, m.Measure) and is_average(each))
+def _duration(fault: m.FaultInjection) -> float:
+    if fault.duration is not None:
+        return _seconds(fault.duration)
+    return inf if FAULTS[fault.name].lasts and fault.name not in SELF_HEALING else 0
 
 
-def _has_faults(parts: Parts) -> bool:
-    return any(isinstance(each, m.FaultInjection) for each in parts)
+def _seconds(value: m.Expression) -> float:
+    """Return the most that a duration can be."""
+    known = number_of(value.high if isinstance(value, m.Interval) else value)
+    return inf if known is None else known
 
 
-def expected_failure(parts: Parts) -> str:
-    """Return a caveat if the scenario expects a failure, which harsher conditions make more
-    likely.
+# --- steps ---
+
+
+def of_statements(statements: object, step: m.Item, added: Collection[m.Statement] = ()) -> Caveat:
+    """Return the caveat of adding statements or executing them more often, in a step's place.
+
+    `added` are the new statements beside it, which checked nothing before.
     """
-    for each in parts:
-        refused = isinstance(each, m.CallOutcome) and each.form in ("fails", "late")
-        if refused or (isinstance(each, m.ExpectHistory) and each.negated):
-            return "a failure that the scenario expects becomes more likely"
-    return ""
+
+    def caveat(parts: Parts) -> str:
+        inner = list(expanded_parts(_finder(parts), statements))
+        found: list[Caveat] = []
+        if any(map(is_fault, inner)):
+            found += [more_faults, fault_until_end(step)]
+        if any(isinstance(each, m.Run) for each in inner):
+            found.append(heavier_load)
+        if any(isinstance(each, m.For) and each.largest for each in inner):
+            found.append(always("a scenario with `find largest` gets no stress run"))
+        if any(isinstance(each, m.ExpectLevelsOff) for each in inner):
+            found.append(always("with more samples, a number may grow longer before it levels off"))
+        own = {each.name for each in inner if isinstance(each, m.Bind) and not each.is_update}
+        if any(isinstance(each, m.Bind) and each.name not in own for each in inner):
+            found.append(always("it sets a variable that other lines read"))
+        return either(*found, more_time(statements, step, added))(parts)
+
+    return caveat
+
+
+def more_time(statements: object, step: m.Item, added: Collection[m.Statement] = ()) -> Caveat:
+    """Return the caveat of statements that may take longer in a step's place than before."""
+
+    def caveat(parts: Parts) -> str:
+        find, place = _finder(parts), _place(parts, step)
+        slow = slow_parts(find, statements)
+        if not place.is_outside_timelines:
+            slow = [each for each in slow if not is_fault(each)]  # Nothing waits for it there.
+        later = [each for each in place.later if each not in added]
+        if all(isinstance(each, m.ExpectHistory) for each in slow):
+            # Final reads are sent after the adjacent checks have looked.
+            later = list(dropwhile(_is_check_without_call, later))
+        elif not any(isinstance(each, m.Run | m.Over | m.FaultInjection) for each in slow):
+            above = expanded_parts(find, tuple(e for e in place.checks_above if e not in added))
+            if any(isinstance(each, m.ExpectHistory) for each in above):
+                return "the final reads of a check above wait for it"
+        return _MORE_TIME if slow and any(observes_system(find, e) for e in later) else ""
+
+    return caveat
+
+
+def longer_step(step: m.Item) -> Caveat:
+    return more_time(step, step)
+
+
+def longer_round(loop: m.For) -> Caveat:
+    """Return the caveat of new rounds before the previous ones."""
+    return lambda parts: _MORE_TIME if slow_parts(_finder(parts), loop.body) else ""
+
+
+def other_state(step: m.Item, added: Collection[m.Statement] = ()) -> Caveat:
+    """Return the caveat of a step that writes, heals or ends a load."""
+
+    def caveat(parts: Parts) -> str:
+        place = _place(parts, step)
+        others = (each for each in (*place.beside, *place.later) if each not in added)
+        is_seen = any(observes_system(_finder(parts), each) for each in others)
+        return "it changes the state that other checks see" if is_seen else ""
+
+    return caveat
+
+
+def _is_property(statement: m.Statement) -> bool:
+    return isinstance(statement, m.Expect) and isinstance(statement.expectation, m.ExpectHistory)
+
+
+def _is_check_without_call(statement: m.Statement) -> bool:
+    return isinstance(statement, CHECKS) and not any(
+        isinstance(each, m.Call) for each in m.walk(statement)
+    )
+
+
+def _finder(parts: Parts) -> Find:
+    return {each.key: each for each in parts if isinstance(each, m.FaultDeclaration)}.get
+
+
+def _place(parts: Parts, step: m.Item) -> Place:
+    """A scenario that was removed has no parts."""
+    scenario = next((each for each in parts if isinstance(each, m.Scenario)), None)
+    return place_of(step.span, scenario, _finder(parts)) if scenario else Place()

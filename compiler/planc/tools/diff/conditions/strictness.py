@@ -17,7 +17,7 @@ from planc.tools.diff.change import (
     by_size,
     combine_verdicts,
 )
-from planc.tools.diff.normalization.canonical_form import Form, members_of
+from planc.tools.diff.normalization.canonical_form import Form, contains, members_of
 from planc_vocabulary.limits import share_of
 
 
@@ -99,6 +99,11 @@ def compare_offsets(old: Form, new: Form, more: Verdict) -> Verdict | None:
 
 # --- nodes --------------------------------------------------------------------------------------
 
+_SUBSETS = (
+    *("any_of", "each", "first", "followers", "last", "leader", "leaders", "majority"),
+    *("minority", "running"),
+)
+"""The functions that select from the nodes of their last argument."""
 _ASSUMED_SIZE = 1000.0
 """The assumed size of a cluster of unknown size. It is large enough for its fractions to differ."""
 
@@ -135,6 +140,9 @@ def compare_node_sets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdi
         return by_set(named[0], named[1], STRONGER)
     if verdict := _by_inclusion(old, new):
         return verdict
+    if not (is_whole_cluster(old) or is_whole_cluster(new)) or _clusters(old, new, sizes) > 1:
+        # More nodes need not include the one that has the defect.
+        return DIFFERENT
     extents = (_target_extent(old, sizes[0]), _target_extent(new, sizes[1]))
     if extents[0] is None or extents[1] is None:
         return DIFFERENT
@@ -144,6 +152,27 @@ def compare_node_sets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdi
     return by_size(counts[0], counts[1], STRONGER) or DIFFERENT
 
 
+def number_of_nodes(nodes: Form, sizes: Sizes) -> int | None:
+    """Return the size of a set that is the same in every run, or None."""
+    match nodes:
+        case ("apply", "leaving_out", _, (removed, ("ref", identity) as cluster)):
+            named = _named_nodes(removed)
+            if named is None or identity not in sizes or not is_part(removed, cluster):
+                return None
+            return sizes[identity] - len(set(named))
+        case ("apply", "nodes" | "all_of", _, (inner,)):
+            return number_of_nodes(inner, sizes)
+        case ("ref", identity):
+            return sizes.get(identity)
+    named = _named_nodes(nodes)
+    return None if named is None else len(set(named))
+
+
+def _clusters(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> int:
+    """Return the number of clusters that two sets name."""
+    return sum(contains((old, new), ("ref", each)) for each in {*sizes[0], *sizes[1]})
+
+
 def _named_nodes(form: Form) -> tuple[Form, ...] | None:
     members = members_of(form)
     return members if all(each[0] == "node" for each in members) else None
@@ -151,27 +180,46 @@ def _named_nodes(form: Form) -> tuple[Form, ...] | None:
 
 def _by_inclusion(old: Form, new: Form) -> Verdict | None:
     """Compare two sets of which only one is a part of the other, whatever nodes they have."""
-    grows, shrinks = _is_part(old, new), _is_part(new, old)
+    grows, shrinks = is_part(old, new), is_part(new, old)
     return None if grows == shrinks else STRONGER if grows else WEAKER
 
 
-def _is_part(part: Form, whole: Form) -> bool:
+def is_random(nodes: Form) -> bool:
+    """Return whether the seed chooses the nodes, so that a plan cannot rely on which they are."""
+    return bool(nodes[:2] in (("apply", "any_of"), ("apply", "minority"), ("apply", "majority")))
+
+
+def is_whole_cluster(nodes: Form) -> bool:
+    match nodes:
+        case ("apply", "nodes" | "all_of" | "each", _, (inner,)):
+            return is_whole_cluster(inner)
+    return bool(nodes[0] == "ref")
+
+
+def is_part(part: Form, whole: Form) -> bool:
+    """Return whether a set has only nodes of another one, whatever nodes they have."""
     match part, whole:
-        case ("apply", "nodes", _, (inner,)), _:
-            return _is_part(inner, whole)
-        case _, ("apply", "nodes", _, (inner,)):
-            return _is_part(part, inner)
+        case ("node", cluster, _), ("ref", _) if cluster == whole:
+            return True
+        case ("ListOf", *_) | ("apply", "group", *_), ("ref", _):
+            return all(is_part(each, whole) for each in members_of(part))
+        case ("apply", function, _, (*_, pool)), _ if function in _SUBSETS and is_part(pool, whole):
+            return True
+        case ("apply", "nodes" | "all_of", _, (inner,)), _:
+            return is_part(inner, whole)
+        case _, ("apply", "nodes" | "all_of", _, (inner,)):
+            return is_part(part, inner)
         case ("apply", "leaving_out", _, (gone, kept)), ("apply", "leaving_out", _, (less, of)) if (
-            _is_part(kept, of) and _is_part(less, gone)
+            is_part(kept, of) and is_part(less, gone)
         ):
             return True
-        case ("apply", "leaving_out", _, (_, kept)), _ if _is_part(kept, whole):
+        case ("apply", "leaving_out", _, (_, kept)), _ if is_part(kept, whole):
             return True
         case ("Comprehension", ((among, tests),), (None, ("item", _)) as item), _:
             match whole:
                 case ("Comprehension", ((of, fewer),), same) if same == item:
-                    return _is_part(among, of) and set(fewer) <= set(tests)
-            return _is_part(among, whole)
+                    return is_part(among, of) and set(fewer) <= set(tests)
+            return is_part(among, whole)
     return not Counter(members_of(part)) - Counter(members_of(whole))
 
 
@@ -224,7 +272,7 @@ def _selector_extent(
             return (1.0, float((size - 1) // 2))
         case "majority":
             return (1.0, float(size // 2 + 1))
-        case "nodes" | "each" | "running":
+        case "nodes" | "all_of" | "each" | "running":
             return pool
         case "zone":
             return (1.0, size / 2)

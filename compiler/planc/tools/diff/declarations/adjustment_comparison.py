@@ -5,6 +5,7 @@ sets is compared here, with the other revision's adjustment or else with the ori
 """
 
 from collections import defaultdict
+from dataclasses import replace
 
 from planc import model as m
 from planc.tools.diff.change_collector import Differ, Scope
@@ -20,9 +21,7 @@ def identify_adjustments(old: Revision, new: Revision) -> None:
     for side in (old, new):
         for key, each in side.declarations.items():
             if each.is_own:
-                root = each
-                while root.adjusts in side.declarations:
-                    root = side.declarations[root.adjusts]
+                root = _original(side, each)
                 # Those of scenarios' clusters count down from -2.
                 own = numbers.setdefault((root.kind, root.name), -(2**32) - len(numbers))
                 side.ids[key] = own if root.is_own else side.ids[root.key]
@@ -42,7 +41,27 @@ def compare_adjustments(differ: Differ, old: m.Scenario, new: m.Scenario) -> Non
         for one, other in zip(ones, others, strict=False):
             if (one.is_own or other.is_own) and (one.key, other.key) not in compared:
                 compared.add((one.key, other.key))
-                declaration_comparison.compare(differ, one, other)
+                _compare_adjusted(differ, one, other)
+
+
+def _compare_adjusted(differ: Differ, old: m.AnyDeclaration, new: m.AnyDeclaration) -> None:
+    """A change that the originals have too is located there, because that is what was edited."""
+    adjusted, originals = differ.part(), differ.part()
+    declaration_comparison.compare(adjusted, old, new)
+    if adjusted.found:
+        roots = _original(differ.old, old), _original(differ.new, new)
+        declaration_comparison.compare(originals, *roots)
+    inherited = {each.change.text: each.change for each in originals.found}
+    for each in adjusted.found:
+        source = inherited.get(each.change.text, each.change)
+        change = each.change.changed(old_span=source.old_span, new_span=source.new_span)
+        differ.found.append(replace(each, change=change))
+
+
+def _original(side: Revision, declared: m.AnyDeclaration) -> m.AnyDeclaration:
+    while declared.adjusts in side.declarations:
+        declared = side.declarations[declared.adjusts]
+    return declared
 
 
 def _uses(side: Revision, scenario: m.Scenario) -> _Uses:

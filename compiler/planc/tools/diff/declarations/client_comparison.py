@@ -62,9 +62,22 @@ def holds_more(
 
 def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
     before, after = ({each.name: each for each in part.operations} for part in (old, new))
-    for name in sorted({*before, *after}):
+    shared = [(before[name], after[name]) for name in before if name in after]
+    inheriting = [pair for pair in shared if _has_only_other_client_rules(differ, *pair)]
+    if inheriting:
+        _compare_client_rules(differ, inheriting, new)
+    for name in sorted({*before, *after} - {each.name for each, _ in inheriting}):
         a, b = before.get(name), after.get(name)
-        if a and b and isinstance(a.action, m.Flow) and isinstance(b.action, m.Flow):
+        is_respelled = (
+            a and b and a.parameters != b.parameters and _only_renames_parameters(differ, a, b, new)
+        )
+        if (
+            a
+            and b
+            and isinstance(a.action, m.Flow)
+            and isinstance(b.action, m.Flow)
+            and not is_respelled
+        ):
             compare_flows(differ, a.action, b.action, f"the flow `{new.name}.{name}`")
             a = a.changed(action=None)
             b = b.changed(action=None)
@@ -78,12 +91,42 @@ def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
             if a and b and _only_renames_parameters(differ, a, b, new):
                 verdict = NEUTRAL
             failure_condition_changed = (
-                a and b and not differ.same(a.fails_when, b.fails_when, Scope())
+                a
+                and b
+                and not differ.same((a.fails_when, a.returns), (b.fails_when, b.returns), Scope())
             )
             texts = _texts_with_rules(differ, a, b) if a and b else None
             differ.add(verdict, "client", f"an operation of `{new.name}` ({name})", a, b,
                        texts=texts, reason=reason,
                        caveat=NOT_CHECKED if failure_condition_changed else None)  # fmt: skip
+
+
+def _has_only_other_client_rules(differ: Differ, old: m.Operation, new: m.Operation) -> bool:
+    """Return whether an operation has changed only by a `fails when` or the like of its client."""
+    one, other = (each.changed(fails_when=None, unknown_when=None) for each in (old, new))
+    return (
+        differ.old.spelling(old.span) == differ.new.spelling(new.span)
+        and _texts_with_rules(differ, old, new) is not None
+        and differ.same(one, other, Scope())
+        and not differ.same(old, new, Scope())
+    )
+
+
+def _compare_client_rules(
+    differ: Differ, operations: list[tuple[m.Operation, m.Operation]], client: m.Client
+) -> None:
+    """Add one change for all operations that take the edited conditions from their client."""
+    verdict = combine_verdicts(_compare_operation(differ, *pair, client) for pair in operations)
+    texts, lines, conditions = [], [], []
+    for side, own in zip((differ.old, differ.new), zip(*operations, strict=True), strict=True):
+        rules = dict.fromkeys(rule for each in own for rule in _inherited_rules(each))
+        texts.append(", ".join(f"{word} when {side.text(span)}" for word, span in rules))
+        lines.append(next((span for _, span in rules), None))
+        conditions.append(tuple((each.fails_when, each.unknown_when) for each in own))
+    fails_alike = all(differ.same(a.fails_when, b.fails_when, Scope()) for a, b in operations)
+    differ.add(verdict, "client", f"the outcomes of `{client.name}`", conditions[0], conditions[1],
+               texts=(texts[0], texts[1]), lines=(lines[0], lines[1]),
+               caveat=None if fails_alike else NOT_CHECKED)  # fmt: skip
 
 
 def _texts_with_rules(differ: Differ, old: m.Operation, new: m.Operation) -> tuple[str, str] | None:

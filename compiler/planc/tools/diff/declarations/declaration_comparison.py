@@ -25,9 +25,12 @@ from planc.tools.diff.declarations import client_comparison, workload_comparison
 from planc.tools.diff.declarations.compose_comparison import compare_compose_services
 from planc.tools.diff.declarations.mock_comparison import compare_mock_routes
 from planc.tools.diff.declarations.state_machine_comparison import compare_transitions
+from planc.tools.diff.declarations.status_comparison import compare_statuses
+from planc.tools.diff.normalization.canonical_form import Canonicalizer
 from planc.tools.diff.normalization.spelled_defaults import without_defaults
 from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc.tools.diff.statements.block_comparison import compare_blocks
+from planc_vocabulary.scenario_runs import default_clients
 
 EMPTY_SCOPE = Scope()
 CLIENT_TIMEOUT = 5.0
@@ -46,12 +49,14 @@ def compare(
         differ.add(DIFFERENT, new.kind, f"the {new.kind} `{new.name}`", old, new)
     elif not isinstance(new, m.Let) and not differ.same(old, new, scope):
         before = len(differ.found)
-        if isinstance(old, m.Cluster) and isinstance(new, m.Cluster):
-            compare_clusters(differ, old, new, scope)
-        else:
-            _COMPARATORS[type(new)](differ, old, new)
-        if len(differ.found) == before:
-            differ.add(DIFFERENT, _KIND[type(new)], f"the {new.kind} `{new.name}`", old, new)
+        kind, subject = _KIND.get(type(new), "step"), f"the {new.kind} `{new.name}`"
+        with differ.completed(kind, subject, old, new, scope):
+            if isinstance(old, m.Cluster) and isinstance(new, m.Cluster):
+                compare_clusters(differ, old, new, scope)
+            elif type(new) in _COMPARATORS:
+                _COMPARATORS[type(new)](differ, old, new)
+            if len(differ.found) == before:
+                differ.add(DIFFERENT, kind, subject, old, new)
 
 
 # --- clusters -----------------------------------------------------------------------------------
@@ -144,10 +149,11 @@ def _add_if_different(
 def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
     """Compare the baseline networks. A worse network is stronger."""
     subject = f"the baseline network of `{new.name}`"
+    caveat = stricter_edit_caveats.expected_failure
     if old.links is None or new.links is None:
         if old.links or new.links:
             verdict = STRONGER if new.links else WEAKER
-            differ.add(verdict, "cluster", subject, old.links, new.links)
+            differ.add(verdict, "cluster", subject, old.links, new.links, caveat=caveat)
         return
     a, b = old.links, new.links
     rates = [each.rate if each.rate is not None else float("inf") for each in (a, b)]
@@ -158,7 +164,7 @@ def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
         by_size(rates[0], rates[1], WEAKER),
     )
     found = [each for each in verdicts if each]
-    differ.add(combine_verdicts(found) if found else None, "cluster", subject, a, b)
+    differ.add(combine_verdicts(found) if found else None, "cluster", subject, a, b, caveat=caveat)
 
 
 # --- workloads ---
@@ -166,24 +172,26 @@ def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
 
 def _default_clients(differ: Differ, old: m.Workload, new: m.Workload) -> int:
     """Return the clients of the side without a `clients` line, so that no weakening is missed."""
-    if old.clients is None:
-        return old.default_clients(differ.old.declarations.get(old.cluster.key))
-    cluster = differ.new.declarations.get(new.cluster.key)
-    may_be_running = isinstance(cluster, m.Cluster) and cluster.may_be_running
-    return 1 if may_be_running else new.default_clients(cluster)
+    side, load = (differ.old, old) if old.clients is None else (differ.new, new)
+    cluster = side.declarations.get(load.cluster.key)
+    if load is new and isinstance(cluster, m.Cluster) and cluster.may_be_running:
+        return 1
+    if load.nodes is None:
+        return load.default_clients(cluster)
+    nodes = strictness.number_of_nodes(Canonicalizer(side).of(load.nodes, {}), side.sizes)
+    if nodes is None and load is old:
+        return load.default_clients(cluster)
+    return default_clients(nodes or 1, is_counted=load.operations is not None)
 
 
 def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     name = f"`{new.name}`"
     zero_duration, unlimited = ("=", "duration", 0), ("=", "number", inf)
-    load_caveat = stricter_edit_caveats.either(
-        stricter_edit_caveats.longer_load, stricter_edit_caveats.heavier_load
-    )
     clients = ("=", "number", _default_clients(differ, old, new))
     for field, more, default, caveat in (
         ("clients", STRONGER, clients, stricter_edit_caveats.heavier_load),
         ("think", WEAKER, zero_duration, stricter_edit_caveats.heavier_load),
-        ("operations", STRONGER, unlimited, load_caveat),
+        ("operations", STRONGER, unlimited, stricter_edit_caveats.longer_load()),
     ):
         a, b = getattr(old, field), getattr(new, field)
         before, after = differ.forms(a, b, EMPTY_SCOPE)
@@ -282,7 +290,7 @@ def compare_rates(
         return DIFFERENT if old is not new else None
     pairs = ((old.start, new.start), (old.end or old.start, new.end or new.start))
     verdicts = [strictness.compare_amounts(*differ.forms(*pair, scope), STRONGER) for pair in pairs]
-    if old.over is not None and new.over is not None and not any(verdicts):
+    if old.over is not None and new.over is not None:
         # A longer ramp stays longer near its start.
         start, end = differ.new_canon.of((new.start, new.end), scope.new)
         rising = strictness.compare_amounts(start, end, WEAKER)
@@ -314,8 +322,10 @@ def _compare_commands(differ: Differ, old: m.Service, new: m.Service, field: str
 
 def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
     name = f"`{new.name}`"
-    for field in ("command", "args", "python", "cwd", "user", "status", "metrics", "stop"):
+    for field in ("command", "args", "python", "cwd", "user", "metrics", "stop"):
         compare_attribute(differ, "service", f"`{field}` of {name}", old, new, field)
+    fields = compare_statuses(differ, old.status, new.status)
+    compare_attribute(differ, "service", f"`status` of {name}", old, new, "status", fields)
     compare_attribute(differ, "service", f"`entrypoint` of {name}", old, new, "entrypoint")
     for field in ("setup", "build_command"):
         _compare_commands(differ, old, new, field)

@@ -4,7 +4,7 @@ from itertools import zip_longest
 from typing import NamedTuple
 
 from planc import model as m
-from planc.tools.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict
+from planc.tools.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict
 from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.conditions import stricter_edit_caveats, strictness
 from planc.tools.diff.conditions.boundary_values import UNKNOWN, constant_of
@@ -13,6 +13,7 @@ from planc.tools.diff.normalization import statement_pairing
 from planc.tools.diff.normalization.canonical_form import Form, contains, flat
 from planc.tools.diff.statements.block_comparison import removal_effect
 from planc.tools.diff.statements.block_deadlines import without_own_deadlines
+from planc.tools.diff.statements.expanded_form import expand_alike
 from planc.tools.diff.statements.known_bug_comparison import compare_known_bugs
 from planc.tools.diff.statements.local_names import Body
 
@@ -73,7 +74,8 @@ def _checking(condition: m.Condition) -> _Step:
     if not isinstance(condition, m.CallOutcome):
         return _Step(check=condition)
     assert isinstance(condition.call, m.FlowCall)
-    return _Step(condition.call, condition.has)
+    ending = condition.form if condition.form in ("fails", "late") else None
+    return _Step(condition.call, condition.has, rest=ending)
 
 
 def _with_name(step: m.Statement) -> tuple[m.Statement, str]:
@@ -83,7 +85,13 @@ def _with_name(step: m.Statement) -> tuple[m.Statement, str]:
 
 def compare_flows(differ: Differ, old: m.Flow, new: m.Flow, name: str) -> None:
     """Add a change for each step that differs. `name` describes the flow."""
-    if not differ.same(old, new, Scope()):
+    if differ.same(old, new, Scope()):
+        return
+    if not differ.same(old.changed(steps=()), new.changed(steps=()), Scope()):
+        differ.add(DIFFERENT, "client", name, old, new)
+    if expand_alike(differ, old.steps, new.steps, Scope(), is_concurrent=False):
+        differ.add(NEUTRAL, "client", f"the spelling of {name}", old, new)
+    else:
         _compare_bodies(differ, old.steps, new.steps, name, (old, new))
 
 
@@ -95,7 +103,8 @@ def _compare_bodies(
     kinds = [_kind(each) for each in old], [_kind(each) for each in new]
     pairs = statement_pairing.pair(before, after, kinds, least=0.0)
     for i, j in pairs.changed:
-        _compare_steps(differ, old[i], new[j], name)
+        with differ.completed("client", f"a step of {name}", old[i], new[j], Scope()):
+            _compare_steps(differ, old[i], new[j], name)
     for i in pairs.removed:
         differ.add(_without(old[i]), "client", f"a step of {name}", old[i], None,
                    caveat=_FEWER_CHECKED)  # fmt: skip
@@ -104,7 +113,7 @@ def _compare_bodies(
         differ.add(
             _without(step).mirrored, "client", f"a step of {name}", None, step, caveat=caveat
         )
-    if statement_pairing.find_inversions([*pairs.same, *pairs.changed], lambda _: False):
+    if statement_pairing.find_inversions([*pairs.same, *pairs.changed], lambda *_: False):
         differ.add(DIFFERENT, "order", f"the order of the steps of {name}", *owners)
 
 
@@ -128,7 +137,9 @@ def _compare_steps(differ: Differ, old: m.Statement, new: m.Statement, name: str
     one, other = _parts(old), _parts(new)
     before, after = differ.forms(one.check, other.check, Scope())
     if before and after:
-        differ.add(_compare_checks(before, after), "condition", f"an `expect` of {name}", old, new)
+        waits_longer = _FEWER_CHECKED if other.within else None
+        differ.add(_compare_checks(before, after), "condition", f"an `expect` of {name}", old, new,
+                   caveat=waits_longer)  # fmt: skip
     elif before or after:
         add(WEAKER if before else STRONGER, "condition", "an `expect`")
     if isinstance(old, m.Markable) and isinstance(new, m.Markable):
@@ -138,7 +149,7 @@ def _compare_steps(differ: Differ, old: m.Statement, new: m.Statement, name: str
     if (one.within and other.within) or (before and after):
         add(_compare_times(differ, one.within, other.within, WEAKER), "window", "a deadline")
     add(_compare_times(differ, one.duration, other.duration, STRONGER), "window", "a duration")
-    fixed = ((each.call and each.call.arguments, each.rest) for each in (one, other))
+    fixed = ((each.call, each.rest) for each in (one, other))
     if not differ.same(next(fixed), next(fixed), Scope()):
         what = "a block" if one.bodies else "a step"
         differ.add(DIFFERENT, "client", f"{what} of {name}", old, new)

@@ -62,7 +62,12 @@ def _compare_replies(differ: Differ, old: m.MockRoute, new: m.MockRoute) -> Verd
             strictness.compare_amounts(delays[0] or _NO_DELAY, delays[1] or _NO_DELAY, STRONGER)
         )
     found = [each for each in verdicts if each]
-    return combine_verdicts(found) if found else DIFFERENT
+    verdict = combine_verdicts(found) if found else DIFFERENT
+    # The share of failures says nothing about a failure that another one has replaced.
+    before, after = (tuple(each.changed(probability=None) for each in side) for side in fails)
+    kinds = differ.forms(before, after, Scope())
+    is_replaced = bool(set(kinds[0]) - set(kinds[1]) and set(kinds[1]) - set(kinds[0]))
+    return DIFFERENT if is_replaced else verdict
 
 
 def _is_failure(reply: m.MockReply) -> bool:

@@ -119,6 +119,6 @@ ORDERS: dict[
         _compare_steps,
         stricter_edit_caveats.always("longer transactions commit less often"),
     ),
-    "nodes": (_compare_nodes, stricter_edit_caveats.other_load),
+    "nodes": (_compare_nodes, stricter_edit_caveats.heavier_load),
 }
 """For each workload setting, its comparison and how a stronger value can hide a defect."""

@@ -15,6 +15,7 @@ from planc.tools.diff.change import DIFFERENT, Change, ScenarioRef
 from planc.tools.diff.check_code.references import texts_of
 from planc.tools.diff.digests import digest
 from planc.tools.diff.files.command_files import CommandFiles, Found
+from planc.tools.diff.files.doubles import OF_DOUBLES, texts_of_program
 from planc.tools.diff.files.file_trees import Tree
 from planc.tools.diff.files.referenced_code_comparison import OF_PLANS, OF_SETTINGS, listed
 from planc.tools.diff.files.referenced_code_discovery import (
@@ -66,9 +67,13 @@ def has_changed_files(sides: _Sides, text: str, folder: str) -> bool:
 
 
 def compare_command_files(
-    old: Revision, new: Revision, owners: Iterable[OwnerPair], reported: Collection[str]
+    old: Revision,
+    new: Revision,
+    owners: Iterable[OwnerPair],
+    reported: Collection[str],
+    doubles: Collection[str],
 ) -> Iterator[Change]:
-    """`reported` are the files of services whose contents other changes name."""
+    """Other changes name the contents of the `reported` files. Only test doubles use `doubles`."""
     if old.snapshot.files is None or new.snapshot.files is None:
         return
     sides = old.snapshot.files, new.snapshot.files
@@ -78,7 +83,7 @@ def compare_command_files(
     for pair in (each for each in owners if each.reaches):
         for path, reason in _changed_files(old, new, sides, pair, checked):
             use = uses.setdefault(path, _Use(pair.new, reason))
-            use.reason = use.reason or reason
+            use.reason = use.reason or reason or (OF_DOUBLES if path in doubles else "")
             use.reaches.update(pair.reaches)
     groups: dict[tuple[int, str], list[str]] = {}
     for path in sorted(uses):
@@ -138,11 +143,7 @@ def _texts(side: Revision, owner: m.Item) -> dict[_Kind, list[str]]:
     for item in m.walk(owner):
         match item:
             case m.Service():
-                program = item.changed(
-                    ready=None, status=None, metrics=None, roles=(), hooks=(), after_ready=None
-                )
-                sources = [each.name for need in item.needs for each in need.sources]
-                texts[_Kind.NODE] += [*texts_of(program, find), *sources, item.python or ""]
+                texts[_Kind.NODE] += texts_of_program(side, item)
             case m.Cluster():
                 texts[_Kind.NODE] += texts_of(item.settings, find)
             case m.Version():

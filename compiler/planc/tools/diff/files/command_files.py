@@ -72,6 +72,12 @@ class CommandFiles:
             found.update({path: found.get(path, True) for path in self.tree.folders[each]})
         return {path: is_inner for path, is_inner in found.items() if not path.endswith(".plan")}
 
+    def programs_named_by(self, text: str, folder: str) -> list[str]:
+        """Return the programs that a text names by itself, without those that they use."""
+        words, bases = _words(text), list(search_folders(folder))
+        named = self._of_words(words, [*bases, *self._folders(words, bases)]) & self.tree.paths
+        return [path for path in named if is_program(path, self.tree.read(path))]
+
     # --- what a file names ---
 
     def _named_in(self, path: str, folders: tuple[str, ...]) -> tuple[set[str], bool]:

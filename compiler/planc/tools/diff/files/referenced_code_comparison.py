@@ -1,15 +1,16 @@
 """Detection of changes in the files that services run and read.
 
-A program outside the plans' folder has the label *code*. Any other file is *different*, because it
-can weaken a test.
+A program outside the plans' folder has the label *code*, unless only test doubles use it. Any other
+file is *different*, because it can weaken a test.
 """
 
 import posixpath
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 
 from planc import model as m
 from planc.tools.diff.change import DIFFERENT, Change, ScenarioRef
 from planc.tools.diff.digests import digest
+from planc.tools.diff.files.doubles import OF_DOUBLES
 from planc.tools.diff.files.referenced_code_discovery import CodeReference, program_references
 from planc.tools.diff.files.setting_files import holds_settings
 from planc.tools.diff.revisions.declaration_usage import DeclarationUsage
@@ -22,11 +23,16 @@ OF_SETTINGS = "another setting of a service can hide a bug"
 
 
 def compare(
-    old: Revision, new: Revision, usage: DeclarationUsage, files: Mapping[str, str]
+    old: Revision,
+    new: Revision,
+    usage: DeclarationUsage,
+    files: Mapping[str, str],
+    doubles: Collection[str],
 ) -> Iterator[tuple[Change, list[str]]]:
     """Yield a change for each reference whose code has changed, with the files that it names.
 
-    `files` maps the previous paths of plans and libraries to their current paths.
+    `files` maps the previous paths of plans and libraries to their current paths. `doubles` are
+    the files that only test doubles use.
     """
     former = {present: previous for previous, present in files.items()}
     uses: dict[CodeReference, tuple[m.Item, set[ScenarioRef]]] = {}
@@ -58,6 +64,7 @@ def compare(
         trees = filter(None, (old.snapshot.files, new.snapshot.files))
         is_among_plans = any(tree.is_among_plans(each) for tree in trees for each in paths)
         reason = OF_PLANS if is_among_plans else OF_SETTINGS if is_setting else ""
+        reason = reason or (OF_DOUBLES if any(each in doubles for each in paths) else "")
         change = Change(
             DIFFERENT,
             kind,

@@ -16,6 +16,7 @@ from planc.analysis.expressions.constant_folding import fold
 from planc.model.base import Part
 from planc.model.blocks import definitions
 from planc.model.changes import is_choice, makes_unique_value, reads_system
+from planc.tools.diff.normalization.model_fields import has_only, ignored_fields, other_fields
 from planc.tools.diff.normalization.side_effects import is_floating
 from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc_vocabulary.measures import MEASURES
@@ -26,32 +27,9 @@ Form = Any
 Env = Mapping[str, Form]
 """The form that represents each local name in both revisions."""
 
-_IGNORED = {
-    "span",
-    "written",
-    "stored",
-    "key",
-    "folder",
-    "capability",
-    "node_names",
-    "node_services",
-    "counted",
-    "is_implied",
-    "is_own",
-    "adjusts",
-    "is_inline",
-    "configuration",
-    "configurations",
-    "original",
-    "has_over",
-    "is_http_status",
-    "is_returned_value",
-    "response_fields",
-    "accepts",
-    "is_checked",
-}
 UNSIGNED = "unsigned"
-"""The head of the form of a name that holds a measure which is never negative."""
+"""The head of the form of a name that holds a number which is never negative."""
+UNSIGNED_FUNCTIONS = ("abs", "connections", "count", "cpu", "len", "memory", "open_files")
 _OMITTED_IF_EMPTY = {"poll", "is_poll", "interval", "defaults", "own_mocks", "timeout_of_case"}
 """A plan that does not use these keeps the digests that its `allow change-...` lines name."""
 _OF_MEASURES = {"nodes", "since", "until"}
@@ -64,7 +42,6 @@ _UNORDERED = {
     "settings",
     "mix",
     "headers",
-    "fields",
     "needs",
     "roles",
     "plants",
@@ -94,6 +71,8 @@ _RESULT_FIELDS = {
 _LATEST_ITEM = "latest item"
 """The hidden name of the innermost loop of a comprehension. No plan can write it."""
 _DEEPEST = 100
+_LARGEST_ALIAS = 200
+"""The most scalars in a value that replaces its name, since a chain of names can double them."""
 _BLOCKS = ("body", "otherwise")
 _MIRRORED = {">": "<", ">=": "<="}
 SYMMETRIC = {"==", "!=", "and", "or"}
@@ -123,29 +102,35 @@ class Canonicalizer:
 
     def of(self, part: Any, env: Env) -> Form:
         if isinstance(part, Part):
-            special = _CONVERTERS.get(type(part))
-            return special(self, part, env) if special else self.plain(part, env)
+            convert, read = _CONVERTERS.get(type(part), (Canonicalizer.plain, None))
+            form = convert(self, part, env)
+            others = () if read is None else self.others(part, env, read)
+            return ("with", form, others) if others else form
         if type(part) is tuple:
             return tuple(self.of(each, env) for each in part)
         return number(part)
 
     def plain(self, part: Part, env: Env, *without: str) -> Form:
         """Convert a part field by field."""
-        skipped = _IGNORED.union(without, ("is_watched",))
-        if isinstance(part, m.Let | m.Declaration):
-            skipped.add("name")
+        skipped = ignored_fields(part).union(without)
         rows = []
         for name, value in part.__dict__.items():
             if name in skipped or (name in _OMITTED_IF_EMPTY and not value):
                 continue
             if isinstance(part, m.Measure | m.Window) and name in _OF_MEASURES and not value:
                 continue
-            block = name in _BLOCKS and type(value) is tuple
-            form = self.block(value, env) if block else self.of(value, env)
-            rows.append(
-                (name, ordered(form) if name in _UNORDERED and type(value) is tuple else form)
-            )
+            rows.append(self._row(name, value, env))
         return (type(part).__name__, *rows)
+
+    def others(self, part: Part, env: Env, known: str) -> Form:
+        """Convert the fields that a part sets besides those that `known` lists."""
+        return tuple(self._row(name, value, env) for name, value in other_fields(part, known))
+
+    def _row(self, name: str, value: Any, env: Env) -> Form:
+        if type(value) is not tuple:
+            return name, self.of(value, env)
+        form = self.block(value, env) if name in _BLOCKS else self.of(value, env)
+        return name, ordered(form) if name in _UNORDERED else form
 
     # --- expressions ----------------------------------------------------------------------------
 
@@ -210,8 +195,6 @@ class Canonicalizer:
         arguments = self.of(part.arguments, env)
         if part.function in _EXTREMES and (known := _known_numbers(arguments)):
             return ("=", arguments[0][1], _EXTREMES[part.function](known))
-        if part.function == "all_of":
-            return arguments[0]
         if part.function in ("group", "joined"):
             members = (inner for each in arguments for inner in members_of(each))
             return ("apply", "group", None, ordered(tuple(members)))
@@ -224,8 +207,19 @@ class Canonicalizer:
             values = self.of(loop.values, env)
             item = ("item", env.get(_LATEST_ITEM, ("item", 0))[1] + 1)
             env = ChainMap({loop.name: item, _LATEST_ITEM: item}, env)  # type: ignore[arg-type]
+            others = self.others(loop, env, "name values conditions")
+            values = ("with", values, others) if others else values
             loops.append((values, self.of(loop.conditions, env)))
         return ("Comprehension", tuple(loops), self.of((part.field_name, part.item), env))
+
+    def record(self, part: m.RecordOf, env: Env) -> Form:
+        """Sort the fields, unless one may replace another."""
+        fields = self.of(part.fields, env)
+        are_distinct = len(part.named_fields()) == len(fields) and has_only(part, "type fields")
+        return (
+            *self.plain(part, env, "fields"),
+            ("fields", ordered(fields) if are_distinct else fields),
+        )
 
     def template(self, part: m.Template, env: Env) -> Form:
         found: list[Form] = []
@@ -248,13 +242,16 @@ class Canonicalizer:
         inner = dict(env)
         forms: list[tuple[bool, Form]] = []
         for each in body:
-            if not (isinstance(each, m.Bind) and self.inlined(each)):
+            if not self.alias(each, inner):
                 forms.append((is_floating(self.side, each), self.of(each, inner)))
             self.define(each, inner)
         return tuple(sort_floating(forms))
 
     def define(self, statement: m.Statement, env: dict[str, Form]) -> None:
         """Add the names that a statement defines. Those of a `together` have no order."""
+        if isinstance(statement, m.Bind) and (value := self.alias(statement, env)):
+            env[statement.name] = value
+            return
         binds = list(definitions([statement]))
         if len(binds) > 1:
             binds.sort(key=lambda each: repr(self.of(each, env)))
@@ -268,7 +265,7 @@ class Canonicalizer:
         return ("numbered", max(taken, default=0) + 1)
 
     def call(self, part: m.ClientCall, env: Env) -> Form:
-        """Convert a call. `on all of store` calls every node, whereas `on store` calls one."""
+        """Convert a call. A cluster may mean one of its nodes, unlike a list of them."""
         return (
             *self.plain(part, env),
             ("routed", part.on is not None and part.on.type == "cluster"),
@@ -292,41 +289,71 @@ class Canonicalizer:
     def _is_unsigned(self, value: m.Expression | None) -> bool:
         if isinstance(value, m.Reference):
             return not value.key and value.name in self._unsigned_names
-        return isinstance(value, m.Measure) and not MEASURES[value.name].signed
+        match value:
+            case m.Measure():
+                return not MEASURES[value.name].signed
+            case m.Apply():
+                return value.function in UNSIGNED_FUNCTIONS
+        return isinstance(value, m.Member) and value.field == LATENCY_FIELD
 
     def at_uses(self, bind: m.Bind, local: Form) -> Form:
         """Return the form of a local name. A measure's factor counts where the name is used."""
         scaled = self._scaled_measure(bind)
         if bind.is_mutable or not (scaled or self._is_unsigned(bind.value)):
+            self._unsigned_names.discard(bind.name)
             return local
         self._unsigned_names.add(bind.name)
         return (scaled[0], (UNSIGNED, local), scaled[1]) if scaled else (UNSIGNED, local)
 
     def inlined(self, bind: m.Bind) -> Form | None:
         """Return the value of a local name if it is a constant, or always the same nodes."""
+        if not has_only(bind, "name value"):
+            return None
         match bind.value:
-            case m.Constant() | m.Reference(known=True) if not bind.is_mutable:
+            case m.Constant() | m.Reference(known=True):
                 return self.of(bind.value, {})
-            case m.ListOf() | m.Apply() if not bind.is_mutable and _are_fixed_nodes(bind.value):
+            case m.ListOf() | m.Apply() if _are_fixed_nodes(bind.value):
                 return self.of(bind.value, {})
         return None
+
+    def alias(self, statement: m.Statement, env: Env) -> Form | None:
+        """Return the value of a `let` that only combines constants and names that stay as is."""
+        if not isinstance(statement, m.Bind) or not has_only(statement, "name value"):
+            return None
+        if constant := self.inlined(statement):
+            return constant
+        if not all(map(self._is_timeless, m.walk(statement.value))):
+            return None
+        form = self.of(statement.value, env)
+        return form if len(leaves(form)) <= _LARGEST_ALIAS else None
+
+    def _is_timeless(self, part: Part) -> bool:
+        """Return whether a part of an expression cannot fail, and is the same at any time."""
+        match part:
+            case m.Reference(key=""):
+                return part.means != "word" and part.name not in self.side.variables
+            case m.Reference():
+                return part.known or part.means == "cluster"
+            case m.Operator():
+                return part.op in ("+", "-", "*")
+            case m.Apply():
+                return part.function in ("joined", "leaving_out", "group", "nodes")
+        return isinstance(part, m.Constant | m.NodeReference | m.ListOf)
 
     def always(self, part: m.Always, env: Env) -> Form:
         """Convert `always not X` to `never X`."""
         match part.condition:
             case m.Operator(op="not", operands=(inner,)):
-                return self.plain(
-                    m.Never(
-                        span=part.span, condition=inner, invariant=part.invariant, xfail=part.xfail
-                    ),
-                    env,
+                never = m.Never(
+                    span=part.span, condition=inner, invariant=part.invariant, xfail=part.xfail
                 )
+                return self.plain(never, env)
         return self.plain(part, env)
 
     def loop(self, part: m.For, env: Env) -> Form:
         inner = {**env, part.name: self.new_name(env)}
         tag = "FindLargest" if part.largest else "ForTogether" if part.together else "For"
-        generated = part.generated and (part.generated.form, self.of(part.generated.count, env))
+        generated = self.of(part.generated, env)
         return (tag, generated, self.of(part.values, env), self.block(part.body, inner))
 
     def repeat(self, part: m.RepeatTimes, env: Env) -> Form:
@@ -338,13 +365,13 @@ class Canonicalizer:
 
     def fault_statement(self, part: m.FaultInjection, env: Env) -> Form:
         form = self.plain(part, env, "targets")
-        targets = self.of(part.targets, env)
+        targets = tuple(map(without_all_of, self.of(part.targets, env)))
         return (*form, ordered(targets) if part.name == "partition" else targets)
 
     def flow(self, part: m.Flow, env: Env) -> Form:
         """Convert a flow, with numbers in place of the names that it defines."""
         names = dict.fromkeys(each.name for each in m.walk(part) if isinstance(each, m.Bind))
-        return self.plain(part, {name: ("in flow", i) for i, name in enumerate(names)})
+        return self.plain(part, {**env, **{name: ("in flow", i) for i, name in enumerate(names)}})
 
     def outcome(self, part: m.CallOutcome, env: Env) -> Form:
         if part.result_name is None or not part.is_poll:
@@ -367,7 +394,7 @@ class Canonicalizer:
         return (*self.plain(part, env, "occurrence"), self.of(part.occurrence, env) or first)
 
     def links(self, part: m.Links, env: Env) -> Form:
-        ends = (self.of(part.a, env), self.of(part.b, env))
+        ends = (without_all_of(self.of(part.a, env)), without_all_of(self.of(part.b, env)))
         return ("Links", part.form, ordered(ends) if part.form == "between" else ends)
 
     def fault_use(self, part: m.FaultUse, env: Env) -> Form:
@@ -437,34 +464,39 @@ def split_transitions(machine: m.StateMachine) -> tuple[m.Transition, ...]:
     )
 
 
-_CONVERTERS: dict[type[Part], Callable[[Canonicalizer, Any, Env], Form]] = {
-    m.Constant: Canonicalizer.constant,
-    m.Reference: Canonicalizer.reference,
-    m.Member: Canonicalizer.member,
-    m.NodeReference: Canonicalizer.node,
-    m.Operator: Canonicalizer.operator,
-    m.Apply: Canonicalizer.apply,
-    m.Comprehension: Canonicalizer.comprehension,
-    m.Template: Canonicalizer.template,
-    m.Bind: Canonicalizer.bind,
-    m.ClientCall: Canonicalizer.call,
-    m.Always: Canonicalizer.always,
-    m.StateMachine: Canonicalizer.machine,
-    m.Service: Canonicalizer.service,
-    m.For: Canonicalizer.loop,
-    m.RepeatTimes: Canonicalizer.repeat,
-    m.Together: Canonicalizer.together,
-    m.FaultInjection: Canonicalizer.fault_statement,
-    m.Flow: Canonicalizer.flow,
-    m.CallOutcome: Canonicalizer.outcome,
-    m.Mark: Canonicalizer.mark,
-    m.Window: Canonicalizer.window,
-    m.Trigger: Canonicalizer.trigger,
-    m.Links: Canonicalizer.links,
-    m.FaultUse: Canonicalizer.fault_use,
-    m.FaultDeclaration: Canonicalizer.fault,
-    m.Cluster: Canonicalizer.cluster,
+_CONVERTERS: dict[type[Part], tuple[Callable[[Canonicalizer, Any, Env], Form], str | None]] = {
+    m.Constant: (Canonicalizer.constant, "type value cell_text"),
+    m.Reference: (
+        Canonicalizer.reference,
+        "type name means key value known reads_system has_choice is_http_status",
+    ),
+    m.Member: (Canonicalizer.member, "type value field"),
+    m.NodeReference: (Canonicalizer.node, "type cluster name"),
+    m.Operator: (Canonicalizer.operator, "type op operands"),
+    m.Apply: (Canonicalizer.apply, "type function arguments by"),
+    m.Comprehension: (Canonicalizer.comprehension, "type loops item field_name"),
+    m.RecordOf: (Canonicalizer.record, None),
+    m.Template: (Canonicalizer.template, "type parts"),
+    m.Bind: (Canonicalizer.bind, None),
+    m.ClientCall: (Canonicalizer.call, None),
+    m.Always: (Canonicalizer.always, "condition invariant xfail"),
+    m.StateMachine: (Canonicalizer.machine, None),
+    m.Service: (Canonicalizer.service, None),
+    m.For: (Canonicalizer.loop, "name values body largest generated together"),
+    m.RepeatTimes: (Canonicalizer.repeat, None),
+    m.Together: (Canonicalizer.together, "body"),
+    m.FaultInjection: (Canonicalizer.fault_statement, None),
+    m.Flow: (Canonicalizer.flow, None),
+    m.CallOutcome: (Canonicalizer.outcome, None),
+    m.Mark: (Canonicalizer.mark, "name"),
+    m.Window: (Canonicalizer.window, None),
+    m.Trigger: (Canonicalizer.trigger, None),
+    m.Links: (Canonicalizer.links, "form a b"),
+    m.FaultUse: (Canonicalizer.fault_use, "key name parameters arguments taken place"),
+    m.FaultDeclaration: (Canonicalizer.fault, "parameters body place watched repeated"),
+    m.Cluster: (Canonicalizer.cluster, None),
 }
+"""Each converter, with the fields that it reads. None stands for all, as with `plain`."""
 
 
 def renamed_marks(old: m.Scenario, new: m.Scenario) -> Env:
@@ -477,6 +509,14 @@ def renamed_marks(old: m.Scenario, new: m.Scenario) -> Env:
 def _marks(scenario: m.Scenario) -> list[object]:
     names = (each.name for each in m.walk(scenario) if isinstance(each, m.Mark))
     return [each.value for each in names if isinstance(each, m.Constant)]
+
+
+def without_all_of(nodes: Form) -> Form:
+    """A fault hits all its nodes anyway. Elsewhere, `all of` may decide how many are asked."""
+    match nodes:
+        case ("apply", "all_of", _, (inner,)):
+            return inner
+    return nodes
 
 
 def without_scale(form: Form) -> Form:

@@ -83,11 +83,11 @@ def overlap(a: Counter[str], b: Counter[str]) -> float:
 
 
 def find_inversions(
-    pairs: Sequence[tuple[int, int]], floats: Callable[[int], bool]
+    pairs: Sequence[tuple[int, int]], can_swap: Callable[[int, int], bool]
 ) -> list[tuple[tuple[int, int], tuple[int, int]]]:
     """Return each two pairs whose order was swapped, the previously earlier pair first.
 
-    `floats` receives an old index and returns whether that item's position is irrelevant.
+    `can_swap` receives two old indices and returns whether the order of those items is irrelevant.
     """
     ordered = sorted(pairs)
     if all(one[1] < other[1] for one, other in pairwise(ordered)):
@@ -96,5 +96,5 @@ def find_inversions(
         (one, other)
         for x, one in enumerate(ordered)
         for other in ordered[x + 1 :]
-        if other[1] < one[1] and not (floats(one[0]) and floats(other[0]))
+        if other[1] < one[1] and not can_swap(one[0], other[0])
     ]

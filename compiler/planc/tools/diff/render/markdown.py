@@ -3,10 +3,11 @@ plan.
 
 Weakened plans come first and are expanded if there are only a few. All plan text is escaped,
 because a plan may come from an untrusted fork. GitHub limits comments to 65,536 characters, so
-longer output ends with the number of omitted plans.
+longer output leaves out the changes that need no reason first, and says how many it has left out.
 """
 
 import re
+from collections.abc import Mapping
 
 from planc.tools.diff.change import CODE, Change, Verdict
 from planc.tools.diff.compare import Comparison
@@ -23,6 +24,7 @@ from planc_vocabulary.phrases import shorten
 
 _MAX_LENGTH = 60_000
 _MAX_STATEMENT = 200
+_MAX_AFFECTED = 1_000
 _MAX_EXPANDED = 5
 """The maximum number of weakened plans for which the sections are expanded."""
 _SIGNS = {
@@ -37,6 +39,7 @@ _LEGEND = (
     "<sub>Weaker means that some system passes now that did not pass before. Accept intended "
     "changes with <code>{command}</code>, and commit the lines that it writes.</sub>\n"
 )
+_END_OF_PLAN = "\n</details>\n"
 MARK = "<!-- planc diff -->"
 """The marker by which the next run finds its earlier comment."""
 
@@ -57,32 +60,48 @@ def render(comparison: Comparison, context: RenderContext) -> str:
         for plan, changes in plans.items()
         if any(needs_reason(each, context) or each.allowed for each in changes)
     ]
-    for plan in dict.fromkeys([*weaker, *plans]):
-        shown = plan in weaker and len(weaker) <= _MAX_EXPANDED
-        blocks.append(_plan(comparison, context, plan, plans[plan], shown))
+    titles = dict(comparison.titles)
+    frames = {
+        plan: _frame(
+            plan,
+            titles.get(plan, ""),
+            plans[plan],
+            is_open=plan in weaker and len(weaker) <= _MAX_EXPANDED,
+        )
+        for plan in dict.fromkeys([*weaker, *plans])
+    }
+    text = shorten("\n".join([*head, *blocks]), _MAX_LENGTH // 2, "...\n")
+    rows = _fitting_rows(comparison, context, frames, _MAX_LENGTH - len(text))
+    for plan in filter(rows.__contains__, frames):
+        text += "\n".join(["", frames[plan], *rows[plan], _END_OF_PLAN])
+    if omitted := len(comparison.changes) - sum(map(len, rows.values())):
+        text += f"\n... and {omitted} more changes: run `planc diff`.\n"
     legend = _LEGEND.format(command=html(accepting_command(context)))
-    return _join_within_limit(head, blocks) + (f"\n{legend}" if weaker else "")
+    return text + (f"\n{legend}" if weaker else "")
 
 
-def _join_within_limit(head: list[str], blocks: list[str]) -> str:
-    text = "\n".join(head)
-    for number, block in enumerate(blocks):
-        if len(text) + len(block) > _MAX_LENGTH:
-            return f"{text}\n... and {len(blocks) - number} more plans: run `planc diff`.\n"
-        text += f"\n{block}"
-    return text
+def _fitting_rows(
+    comparison: Comparison, context: RenderContext, frames: Mapping[str, str], room: int
+) -> dict[str, list[str]]:
+    """Return the rows of each plan for which there is room, in the order of the changes."""
+    by_urgency = sorted(
+        enumerate(comparison.changes), key=lambda e: not needs_reason(e[1], context)
+    )
+    chosen: dict[str, dict[int, str]] = {}
+    for position, change in by_urgency:
+        row = _row(change, context)
+        frame = "" if change.plan in chosen else f"\n{frames[change.plan]}\n{_END_OF_PLAN}"
+        if (size := len(frame) + len(row) + 1) <= room:
+            chosen.setdefault(change.plan, {})[position] = row
+            room -= size
+    return {plan: [rows[each] for each in sorted(rows)] for plan, rows in chosen.items()}
 
 
-def _plan(
-    comparison: Comparison, context: RenderContext, plan: str, changes: list[Change], expanded: bool
-) -> str:
-    title = dict(comparison.titles).get(plan, "")
-    counts = summary(Comparison(tuple(changes)))
-    head = f"<code>{html(plan)}</code> {html(title)}: {counts}"
-    lines = [f"<details{' open' if expanded else ''}><summary>{head}</summary>", ""]
-    lines += ["| | lines | change |", "| --- | --- | --- |"]
-    lines += [_row(each, context) for each in changes]
-    return "\n".join([*lines, "", "</details>", ""])
+def _frame(plan: str, title: str, changes: list[Change], *, is_open: bool) -> str:
+    """Return the lines of a plan's section above its rows."""
+    head = f"<code>{html(plan)}</code> {html(title)}: {summary(Comparison(tuple(changes)))}"
+    lines = [f"<details{' open' if is_open else ''}><summary>{head}</summary>", ""]
+    return "\n".join([*lines, "| | lines | change |", "| --- | --- | --- |"])
 
 
 def _row(change: Change, context: RenderContext) -> str:
@@ -99,7 +118,7 @@ def _row(change: Change, context: RenderContext) -> str:
     if change.scenario is not None:
         cell_lines.insert(0, f"*{escape(change.scenario)}*")
     if reached := format_affected(change, all=True):
-        cell_lines.append(escape(reached))
+        cell_lines.append(escape(shorten(reached, _MAX_AFFECTED, "...")))
     if change.allowed is not None:
         cell_lines.append(f"allowed: “{escape(change.allowed.reason)}”")
     elif change.fails(context.failing) and change.is_unproven:

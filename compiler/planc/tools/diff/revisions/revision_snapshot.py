@@ -79,6 +79,12 @@ class Revision:
         }
 
     @cached_property
+    def variables(self) -> set[str]:
+        """The local names that a `set` changes, in any block."""
+        parts = m.walk(tuple(self.snapshot.plans.values()))
+        return {e.name for e in parts if isinstance(e, m.Bind) and (e.is_mutable or e.is_update)}
+
+    @cached_property
     def keys(self) -> dict[int, str]:
         """The key of each declaration by its number. Read it after `identify`."""
         return {number: key for key, number in self.ids.items()}
@@ -96,6 +102,11 @@ class Revision:
     def let(self, key: str) -> m.Let | None:
         found = self.declarations.get(key)
         return found if isinstance(found, m.Let) else None
+
+    def spelling(self, span: Span | None) -> list[str]:
+        """Return the words of a span in full."""
+        source = self.snapshot.sources.get(span.path) if span else None
+        return source.text[span.start : span.end].split() if source and span else []
 
     def text(self, span: Span | None) -> str:
         """Return the source text of a span, shortened to one line."""

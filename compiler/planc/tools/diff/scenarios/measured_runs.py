@@ -22,7 +22,7 @@ _MOST_STATEMENTS = 2000
 class _Covered:
     """A measure, with the numbers of the first and the last run that it covers."""
 
-    line: m.Expect
+    line: m.Statement
     form: Form
     name: str
     first: int
@@ -54,11 +54,18 @@ def _coverage(canon: Canonicalizer, scenario: m.Scenario) -> Iterator[_Covered]:
         for line in islice(_in_order(canon.side, body), _MOST_STATEMENTS):
             if isinstance(line, m.Run | m.Over):
                 earlier.append(line)
-            elif isinstance(line, m.Expect):
-                for measure in (each for each in m.walk(line) if isinstance(each, m.Measure)):
+            else:
+                for measure in _own_measures(line):
                     runs = _runs(measure, earlier, part_start)
                     yield _Covered(line, canon.of(line, {}), measure.name, *runs)
                     earlier.append(measure)
+
+
+def _own_measures(line: m.Statement) -> Iterator[m.Measure]:
+    """Yield the measures of a line, without those of its blocks and those that it watches."""
+    blocks = ("body", "otherwise", "choices")
+    own = tuple(value for name, value in vars(line).items() if name not in blocks)
+    return (each for each in m.walk(own) if isinstance(each, m.Measure) and not each.is_watched)
 
 
 def _runs(

@@ -47,6 +47,8 @@ def compare_scenario(
     compare_allowances(differ, old, new)
     compare_backends(differ, old, new)
     scope = compare_tables(differ, old, new).inner({}, renamed_marks(old, new))
+    if differ.differ_unranked(old, new, scope):
+        differ.add(DIFFERENT, "scenario", "a setting of the scenario", old, new, scope)
     compare_own_clusters(differ, old, new, scope)
     compare_adjustments(differ, old, new)
     first = len(differ.found)

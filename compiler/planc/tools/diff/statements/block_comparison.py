@@ -22,18 +22,23 @@ from planc.tools.diff.conditions import (
     stricter_edit_caveats,
     strictness,
 )
+from planc.tools.diff.normalization.model_fields import has_only
 from planc.tools.diff.normalization.side_effects import (
+    can_swap,
     expanded_parts,
     injects_fault,
-    is_floating,
+    is_fault,
     may_write,
 )
 from planc.tools.diff.normalization.statement_pairing import find_inversions, pair
 from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc.tools.diff.statements.block_deadlines import without_own_deadlines
+from planc.tools.diff.statements.block_guards import without_own_guard
+from planc.tools.diff.statements.changed_names import report_at_definitions
 from planc.tools.diff.statements.expanded_form import expand_alike
 from planc.tools.diff.statements.local_names import Body, NamedBlock, match_locals
 from planc.tools.diff.statements.moved_checks import Swap, report_moved_checks, swaps_in_time
+from planc.tools.diff.statements.single_uses import with_single_uses_in_place
 from planc_vocabulary.faults import HEALING_FAULTS
 from planc_vocabulary.measures import MEASURES
 
@@ -55,6 +60,8 @@ def compare_blocks(
     """Compare two blocks."""
     if not is_concurrent:
         old, new = without_own_deadlines(differ, old, new, scope)
+        old, new = without_own_guard(differ, old, new)
+        old, new = with_single_uses_in_place(differ, old, new)
     names = match_locals(differ, old, new, scope)
     one = NamedBlock(differ.old_canon, old, scope.old, names[0], is_together=is_together)
     other = NamedBlock(differ.new_canon, new, scope.new, names[1], is_together=is_together)
@@ -84,6 +91,7 @@ def compare_blocks(
 
     kinds = ([kind_of(each) for each in before], [kind_of(each) for each in after])
     pairs = pair(one.forms, other.forms, kinds, bonus)
+    first = len(differ.found)
     for i, j in pairs.changed:
         if _is_grace_period(before, i) and _is_grace_period(after, j):
             _compare_grace_periods(differ, before[i], after[j], scope_at(i, j))
@@ -91,6 +99,8 @@ def compare_blocks(
             differ.add(DIFFERENT, "step", "the step", before[i], after[j], scope_at(i, j))
         elif not are_alike([i], [j]):
             differ.compare_statements(before[i], after[j], scope_at(i, j))
+    report_at_definitions(differ, first, one, other)
+    new_lines = [after[j] for j in pairs.added]
     removed = _by_gap(pairs.removed, (i for i, _ in (*pairs.same, *pairs.changed)))
     added = _by_gap(pairs.added, (j for _, j in (*pairs.same, *pairs.changed)))
     for gap in sorted({*removed, *added}):
@@ -100,11 +110,12 @@ def compare_blocks(
         for i in removed[gap]:
             report_removed(differ, before[i], grace=_is_grace_period(before, i))
         for j in added[gap]:
-            report_added(differ, after[j], grace=_is_grace_period(after, j))
+            report_added(differ, after[j], new_lines, grace=_is_grace_period(after, j))
     if is_together:
         return
-    floats = [is_floating(differ.old, each) for each in before]
-    moved = find_inversions([*pairs.same, *pairs.changed], floats.__getitem__)
+    moved = find_inversions(
+        [*pairs.same, *pairs.changed], lambda i, k: can_swap(differ.old, before[i], before[k])
+    )
     report_reordering(differ, moved, before, after)
     paired = [(before[i], after[j]) for i, j in (*pairs.same, *pairs.changed)]
     report_moved_checks(differ, swaps_in_time(differ, paired, scope.inner(*names)))
@@ -117,6 +128,7 @@ def _are_assignments(old: m.Statement, new: m.Statement) -> bool:
 
 
 _EARLIER_CHECK_CAVEAT = stricter_edit_caveats.always("later failures are no longer observed")
+_LATER_CHECK_CAVEAT = stricter_edit_caveats.always("those steps can dilute or repair a defect")
 
 
 def _is_grace_period(body: Sequence[m.Statement], position: int) -> bool:
@@ -162,10 +174,11 @@ def report_reordering(
     unrelated = report_moved_checks(differ, swaps)
     others = [any(_checks_history(each) for each, _ in swap) for swap in unrelated]
     if others and not (reported and all(others)):  # A moved check has also passed other statements.
-        reported[DIFFERENT] = (old[0], new[0])
+        reported[DIFFERENT] = (unrelated[0][0][1], unrelated[0][1][1])
     for verdict, (one, other) in reported.items():
         if verdict is DIFFERENT:
-            text = "the order of the steps"
+            first, second = (differ.new.text(each.span) for each in (one, other))
+            text = f"the order of the steps (`{second}` now precedes `{first}`)"
             differ.add(verdict, "order", text, tuple(old), tuple(new), texts=("", ""))
         else:
             checked = ("including the steps that now follow it", "excluding them")
@@ -173,8 +186,9 @@ def report_reordering(
                 checked = ("from an earlier step on", "from a later step on")
             texts = checked if verdict is WEAKER else checked[::-1]
             check = differ.new.text(other.span)
+            caveat = None if isinstance(other, m.Always | m.Never) else _LATER_CHECK_CAVEAT
             differ.add(verdict, "order", f"the scope of `{check}`", one, other, texts=texts,
-                       caveat=stricter_edit_caveats.other_load)  # fmt: skip
+                       caveat=caveat)  # fmt: skip
 
 
 def _checks_history(statement: m.Statement) -> bool:
@@ -262,45 +276,57 @@ def _share_subject(differ: Differ, old: m.Expect, new: m.Expect, scope: Scope) -
 
 
 def report_removed(differ: Differ, statement: m.Statement, *, grace: bool) -> None:
-    kind, verdict = ("step", STRONGER) if grace else removal_effect(statement)
-    differ.add(
-        verdict,
-        kind,
-        kind,
-        statement,
-        caveat=_EARLIER_CHECK_CAVEAT if grace else stricter_edit_caveats.more_faults,
-    )
+    kind, verdict = _removal_effect_in_block(differ.new, statement, grace=grace)
+    caveat = _EARLIER_CHECK_CAVEAT if grace else _LONGER_FAULT_CAVEAT
+    differ.add(verdict, kind, kind, statement, caveat=caveat)
 
 
-def report_added(differ: Differ, statement: m.Statement, *, grace: bool) -> None:
-    kind, verdict = ("step", STRONGER) if grace else removal_effect(statement)
-    caveat = stricter_edit_caveats.of_statements(statement)
-    if _prepares_later_checks(differ.new, statement):
-        caveat = stricter_edit_caveats.either(caveat, stricter_edit_caveats.later_steps(statement))
-    if isinstance(statement, m.FaultUse):
-        caveat = stricter_edit_caveats.either(caveat, _caveat_of_steps(differ.new, statement))
+def report_added(
+    differ: Differ, statement: m.Statement, added: Sequence[m.Statement], *, grace: bool
+) -> None:
+    """`added` are all new statements of the block."""
+    kind, verdict = _removal_effect_in_block(differ.old, statement, grace=grace)
+    caveat = stricter_edit_caveats.of_statements(statement, statement, added)
+    if _changes_state(differ.new, statement):
+        other_state = stricter_edit_caveats.other_state(statement, added)
+        caveat = stricter_edit_caveats.either(caveat, other_state)
     differ.add(verdict.mirrored, kind, kind, None, statement, caveat=caveat)
 
 
-def _prepares_later_checks(side: Revision, statement: m.Statement) -> bool:
-    """Return whether a check also writes, waits or heals, which can repair the system."""
-    parts = list(expanded_parts(side, statement))
-    if any(map(_is_fault, parts)):
-        return False
-    helpers = (m.Wait, m.Heal, m.FaultInjection, *stricter_edit_caveats.WAITING)
+_LONGER_FAULT_CAVEAT = stricter_edit_caveats.always("the healed system is no longer checked")
+
+
+def _changes_state(side: Revision, statement: m.Statement) -> bool:
+    """Return whether a statement writes, heals or ends a load, and is no fault with its healing."""
+    parts = list(expanded_parts(side.declarations.get, statement))
+    helpers = (m.Abort,) if any(map(is_fault, parts)) else (m.Abort, m.Heal, m.FaultInjection)
     return any(isinstance(each, helpers) or may_write(side, each) for each in parts)
 
 
-def _caveat_of_steps(side: Revision, use: m.FaultUse) -> stricter_edit_caveats.Caveat:
-    parts = list(expanded_parts(side, use))
-    runs = tuple(each for each in parts if isinstance(each, m.Run))
-    if runs or any(isinstance(each, _CHECKS) or _is_fault(each) for each in parts):
-        return stricter_edit_caveats.of_statements(runs)
-    return stricter_edit_caveats.always("its steps neither check nor disturb the system")
+def _removal_effect_in_block(
+    without: Revision, statement: m.Statement, *, grace: bool
+) -> tuple[str, Verdict]:
+    """`without` is the revision that lacks the statement."""
+    match statement:
+        case _ if grace:
+            return "step", STRONGER
+        # A call and a `let` fail the scenario if they get no value, so they are checks too.
+        case m.Invoke():
+            return "step", WEAKER
+        case m.Bind() if has_only(statement, "name value call is_mutable poll"):
+            return "step", WEAKER
+        case m.Mark() if _may_delimit_window(without, statement):
+            return "step", DIFFERENT
+    return removal_effect(statement)
 
 
-def _is_fault(part: m.Part) -> bool:
-    return isinstance(part, m.FaultInjection) and part.name not in HEALING_FAULTS
+def _may_delimit_window(side: Revision, mark: m.Mark) -> bool:
+    """Return whether a window of a revision may name a mark, as that of another line."""
+    parts = m.walk(tuple(side.snapshot.plans.values()))
+    windows = [each for each in parts if isinstance(each, m.Window)]
+    if not isinstance(mark.name, m.Constant):
+        return bool(windows)
+    return any(mark.name.value in (each.start, each.end) for each in windows)
 
 
 def removal_effect(statement: m.Statement) -> tuple[str, Verdict]:

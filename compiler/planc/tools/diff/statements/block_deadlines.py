@@ -4,12 +4,16 @@ from planc import model as m
 from planc.tools.diff.change import STRONGER, WEAKER
 from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.normalization.canonical_form import Form
+from planc.tools.diff.normalization.model_fields import has_only
 from planc.tools.diff.statements.local_names import Body
 
 
 def without_own_deadlines(differ: Differ, old: Body, new: Body, scope: Scope) -> tuple[Body, Body]:
     """Report each removed or added deadline, and return the blocks with its lines in its place."""
-    before, after = ([e for e in body if isinstance(e, m.Within)] for body in (old, new))
+    before, after = (
+        [e for e in body if isinstance(e, m.Within) and has_only(e, "within body")]
+        for body in (old, new)
+    )
     if len(before) == len(after):
         return old, new
     olds = [differ.old_canon.of(each, scope.old) for each in before]

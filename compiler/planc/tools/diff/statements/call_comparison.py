@@ -44,7 +44,7 @@ def compare_calls(differ: Differ, old: m.Call, new: m.Call, scope: Scope) -> Non
             _called_nodes(a, before), _called_nodes(b, after), differ.sizes
         )
         differ.add(verdict or DIFFERENT, "target", "the nodes that are called", a, b, scope,
-                   lines=lines, caveat=stricter_edit_caveats.later_steps(new))  # fmt: skip
+                   lines=lines, caveat=stricter_edit_caveats.longer_step(new))  # fmt: skip
 
 
 def _called_nodes(target: m.Expression | None, form: Form) -> Form:
@@ -53,10 +53,21 @@ def _called_nodes(target: m.Expression | None, form: Form) -> Form:
 
 
 def compare_outcomes(
-    differ: Differ, old: m.CallOutcome, new: m.CallOutcome, scope: Scope, *, forbidden: bool = False
+    differ: Differ,
+    old: m.CallOutcome,
+    new: m.CallOutcome,
+    scope: Scope,
+    caveat: stricter_edit_caveats.Caveat | None,
+    *,
+    forbidden: bool = False,
 ) -> None:
     """Compare the required outcomes of two calls, or those that `never` forbids."""
-    compare_calls(differ, old.call, new.call, scope)
+    timeouts = (getattr(each.call, "timeout", None) for each in (old, new))
+    if forbidden and not differ.same(next(timeouts), next(timeouts), scope):
+        # A call that times out sooner shows the forbidden response less often.
+        differ.add(DIFFERENT, "step", "the step", old.call, new.call, scope)
+    else:
+        compare_calls(differ, old.call, new.call, scope)
     before, after = differ.forms(old.has, new.has, scope)
     if before is not None and after is not None:
         if forbidden:
@@ -71,7 +82,7 @@ def compare_outcomes(
     else:
         verdict = STRONGER if _implied_outcome(new.form, after) == old.form else DIFFERENT
     kind = "condition" if verdict is DIFFERENT else "threshold"
-    differ.add(verdict, kind, "the required outcome of the call", old, new, scope)
+    differ.add(verdict, kind, "the required outcome of the call", old, new, scope, caveat=caveat)
 
 
 def _implied_outcome(form: str, has: Form) -> str | None:

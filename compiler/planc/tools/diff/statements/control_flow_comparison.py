@@ -46,7 +46,8 @@ def compare_loops(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
     if old.largest != new.largest:
         # A search passes if one value holds, and a plain loop only if all do.
         verdict = WEAKER if new.largest else STRONGER
-        differ.add(verdict, "step", "the search for the largest value", old, new, scope)
+        differ.add(verdict, "step", "the search for the largest value", old, new, scope,
+                   caveat=stricter_edit_caveats.of_statements(new.body, new))  # fmt: skip
     if old.generated and new.generated and old.generated.form == new.generated.form:
         counts = (old.generated.count, new.generated.count)
         differ.add(
@@ -56,6 +57,7 @@ def compare_loops(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
             *counts,
             scope,
             lines=(old.span, new.span),
+            caveat=stricter_edit_caveats.of_statements(new.body, new),
         )
     elif old.generated or new.generated:
         differ.add(DIFFERENT, "step", "the generated values", old, new, scope)
@@ -68,7 +70,9 @@ def _compare_loop_values(differ: Differ, old: m.For, new: m.For, scope: Scope) -
     before, after = differ.forms(old.values, new.values, scope)
     if before == after:
         return
-    caveat = stricter_edit_caveats.of_statements(new.body)
+    caveat = stricter_edit_caveats.of_statements(new.body, new)
+    if not (new.together or _only_appends(before, after)):
+        caveat = stricter_edit_caveats.either(caveat, stricter_edit_caveats.longer_round(new))
     forms = {each.generated.form if each.generated else None for each in (old, new)}
     if forms in ({"like"}, {"unlike"}):
         # A more permissive schema has more valid values and fewer invalid ones.
@@ -94,6 +98,14 @@ def _compare_loop_values(differ: Differ, old: m.For, new: m.For, scope: Scope) -
     differ.add(
         verdict, "step", "the values of the loop", old.values, new.values, scope, caveat=caveat
     )
+
+
+def _only_appends(old: Form, new: Form) -> bool:
+    """Return whether the previous rounds of a loop still come first."""
+    if old[0] == new[0] == "ListOf":
+        return items(new)[: len(items(old))] == items(old)
+    before, after = strictness.counted(old), strictness.counted(new)
+    return bool(before and after and before.start == after.start)
 
 
 def _affects_verdict(body: tuple[m.Statement, ...]) -> bool:
@@ -196,7 +208,7 @@ def compare_conditionals(differ: Differ, old: m.When, new: m.When, scope: Scope)
             old.condition,
             new.condition,
             scope,
-            caveat=stricter_edit_caveats.of_statements((*new.body, *new.otherwise)),
+            caveat=stricter_edit_caveats.of_statements((*new.body, *new.otherwise), new),
         )
     compare_blocks(differ, old.body, new.body, scope)
     compare_blocks(differ, old.otherwise, new.otherwise, scope)

@@ -18,6 +18,7 @@ from planc.tools.diff.normalization.canonical_form import (
     number,
     sort_floating,
 )
+from planc.tools.diff.normalization.model_fields import has_only, ranked_fields
 from planc.tools.diff.normalization.named_values import Line, renumbered, with_values_in_place
 from planc.tools.diff.normalization.side_effects import is_floating
 from planc.tools.diff.revisions.revision_snapshot import Revision
@@ -56,7 +57,7 @@ class _Expansion(Canonicalizer):
 
     def of(self, part: Any, env: Env) -> Form:
         """Compute what the compiler computes in a written-out statement, such as `i + 1`."""
-        if isinstance(part, m.Together):
+        if isinstance(part, m.Together) and has_only(part, "body"):
             return "Together", tuple(self.block((each,), env) for each in part.body)
         if isinstance(part, m.Run | m.Over):
             return self.plain(part, env, "body"), self.expanded(part.body, env, is_concurrent=True)
@@ -92,14 +93,15 @@ class _Expansion(Canonicalizer):
 
     def _lines(self, body: tuple[m.Statement, ...], env: dict[str, Form]) -> Iterator[Line]:
         for statement in body:
-            if isinstance(statement, m.FaultUse) and self._may_add(1):
+            is_known = has_only(statement, f"{ranked_fields(statement)} value")
+            if is_known and isinstance(statement, m.FaultUse) and self._may_add(1):
                 yield from self._called(statement, env)
             elif conjuncts := _conjuncts(statement):
                 yield from self._lines(conjuncts, env)
-            elif (rounds := self._rounds(statement, env)) is not None:
+            elif is_known and (rounds := self._rounds(statement, env)) is not None:
                 for inner, names in rounds:
                     yield from self._lines(inner, names)
-            elif isinstance(statement, m.Bind) and not statement.is_update:
+            elif is_known and isinstance(statement, m.Bind):
                 yield from self._defined(statement, env, env)
             else:
                 form = self.of(statement, env)
@@ -121,6 +123,9 @@ class _Expansion(Canonicalizer):
 
     def _defined(self, bind: m.Bind, env: Env, names: dict[str, Form]) -> Iterator[Line]:
         """Yield the line of a `let` that sees `env`, and add its name to `names`."""
+        if alias := self.alias(bind, env):
+            names[bind.name] = alias
+            return
         value = self.of(bind.value or bind.poll or bind.call, env)
         is_fixed = bind.value is not None and self._is_fixed(bind.value, env)
         # A missing field fails the `let`, so that line is a check.

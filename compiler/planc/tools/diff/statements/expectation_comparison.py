@@ -14,6 +14,7 @@ from planc.tools.diff.conditions import (
     strictness,
 )
 from planc.tools.diff.conditions.boundary_values import MEASURED, UNKNOWN, constant_of
+from planc.tools.diff.conditions.demanded_events import demands_good_value
 from planc.tools.diff.normalization.canonical_form import Form
 from planc.tools.diff.statements import call_comparison, cross_service_comparison
 from planc_vocabulary.log_searches import log_pattern
@@ -98,16 +99,20 @@ def compare_condition(
     scope: Scope,
     *,
     never: tuple[bool, bool] = (False, False),
+    caveat: stricter_edit_caveats.Caveat | None = None,
+    is_check: bool = True,
 ) -> None:
     """Compare two conditions. `never` states for each one whether it is negated."""
     if isinstance(old, m.CallOutcome) and isinstance(new, m.CallOutcome) and never[0] == never[1]:
-        call_comparison.compare_outcomes(differ, old, new, scope, forbidden=never[0])
+        call_comparison.compare_outcomes(differ, old, new, scope, caveat, forbidden=never[0])
         return
     before, after = (
         ("not", form) if each else form
         for form, each in zip(differ.forms(old, new, scope), never, strict=True)
     )
-    verdict = condition_comparison.compare_conditions(before, after, differ.columns)
+    verdict = condition_comparison.compare_conditions(
+        before, after, differ.columns, is_check=is_check
+    )
     kind = "condition" if verdict is DIFFERENT else "threshold"
     texts = None
     if never[0] != never[1]:
@@ -116,7 +121,7 @@ def compare_condition(
             f"{keywords[0]} {differ.old.text(old.span)}",
             f"{keywords[1]} {differ.new.text(new.span)}",
         )
-    differ.add(verdict, kind, "the condition", old, new, scope, texts=texts)
+    differ.add(verdict, kind, "the condition", old, new, scope, texts=texts, caveat=caveat)
 
 
 def compare_windows(
@@ -173,8 +178,8 @@ def compare_history_checks(
         new,
         scope,
         caveat=stricter_edit_caveats.always("nothing is read back")
-        if old.property == _DURABLE
-        else None,
+        if old.property == _DURABLE and new.property != _DURABLE
+        else stricter_edit_caveats.longer_step(new),
     )
 
 
@@ -287,11 +292,8 @@ def compare_measure_checks(
 
 def _averaged(old: m.ExpectMeasure, new: m.ExpectMeasure) -> bool:
     """Return whether including more operations can make an expectation easier to meet."""
-    counted = any(
-        each.measure.metric is not None and each.form in (">", ">=") for each in (old, new)
-    )
     return (
-        counted
+        not (demands_good_value(old) and demands_good_value(new))
         or stricter_edit_caveats.is_average(old.measure)
         or stricter_edit_caveats.is_average(new.measure)
     )
@@ -337,7 +339,7 @@ def compare_measures(
         verdict = compare_percentiles(a.stat, b.stat)
         if old.form in (">", ">="):
             verdict = verdict.mirrored
-        if old.form != new.form:
+        if old.form != new.form or old.form in ("==", "!=", "within"):
             verdict = DIFFERENT
         shown = (f"{a.stat} {a.name}", f"{b.stat} {b.name}")
         differ.add(
@@ -386,7 +388,7 @@ def compare_measures(
             scope,
             lines=lines,
             caveat=None
-            if each
+            if each and demands_good_value(new)
             else stricter_edit_caveats.always("other nodes compensate for the previous ones"),
         )
 

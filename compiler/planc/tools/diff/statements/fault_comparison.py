@@ -6,7 +6,7 @@ from planc import model as m
 from planc.tools.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict, by_size
 from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.conditions import stricter_edit_caveats, strictness
-from planc.tools.diff.normalization.canonical_form import Canonicalizer, Env, Form
+from planc.tools.diff.normalization.canonical_form import Canonicalizer, Env, Form, without_all_of
 from planc.tools.diff.normalization.side_effects import expanded_parts
 from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc.tools.diff.statements.block_comparison import compare_blocks
@@ -19,6 +19,7 @@ _VERDICT_OF_LARGER_AMOUNT = {
 }
 """The verdict of increasing a fault's amount. For a limit, a larger amount is milder."""
 
+_OTHER_USE_CAVEAT = stricter_edit_caveats.always("its steps do more than disturb those nodes")
 _ONE: Form = ("=", "number", 1)
 _MILDER = {
     ("crash", "stop"),
@@ -55,6 +56,9 @@ def compare_faults(
     differ: Differ, old: m.FaultInjection, new: m.FaultInjection, scope: Scope
 ) -> None:
     """Compare two built-in faults."""
+    if {old.name, new.name} & HEALING_FAULTS:
+        differ.different("fault", "the step that ends a fault", old, new, scope)
+        return
     if old.port != new.port and old.name == new.name:
         # A port restricts the fault to a part of the traffic.
         verdict = WEAKER if old.port is None else DIFFERENT
@@ -66,7 +70,8 @@ def compare_faults(
         old = old.changed(trigger=None)
         new = new.changed(trigger=None)
     if old.name != new.name:
-        includes = (new.name, old.name) == ("lose_unsynced", "crash")
+        is_same_otherwise = differ.same(old.changed(name=new.name), new, scope)
+        includes = (new.name, old.name) == ("lose_unsynced", "crash") and is_same_otherwise
         caveat = (
             stricter_edit_caveats.more_faults
             if includes
@@ -168,15 +173,23 @@ def compare_durations(
             scope,
             texts=(texts[0], texts[1]),
             lines=(old.span, new.span),
-            caveat=stricter_edit_caveats.more_faults,
+            caveat=stricter_edit_caveats.of_statements(new, new),
         )
     before, after = differ.forms(old.every, new.every, scope)
     if before != after:
         known = before is not None and after is not None
         verdict = strictness.compare_amounts(before, after, WEAKER) if known else DIFFERENT
         subject = f"the interval between nodes of {word}"
-        differ.add(verdict, "fault-rhythm", subject, old.every, new.every, scope,
-                   lines=(old.span, new.span))  # fmt: skip
+        differ.add(
+            verdict,
+            "fault-rhythm",
+            subject,
+            old.every,
+            new.every,
+            scope,
+            lines=(old.span, new.span),
+            caveat=stricter_edit_caveats.more_faults,
+        )
 
 
 # --- targets ---
@@ -247,17 +260,19 @@ def compare_target(
     new: m.Expression,
     scope: Scope,
     around: tuple[m.Item, m.Item],
+    of_steps: stricter_edit_caveats.Caveat | None = None,
 ) -> None:
-    before, after = differ.forms(old, new, scope)
+    """`of_steps` is the caveat of the named block that gets the nodes as an argument."""
+    before, after = map(without_all_of, differ.forms(old, new, scope))
     verdict = strictness.compare_targets(before, after, differ.sizes)
     lines = (around[0].span, around[1].span)
-    named = isinstance(old, m.NodeReference) or getattr(old, "function", "") == "followers"
-    moved = named and getattr(new, "function", "") in ("leader", "leaders")
-    caveat = (
-        stricter_edit_caveats.always("the previous nodes are no longer targeted")
-        if moved
-        else stricter_edit_caveats.expected_failure
+    if before == after and of_steps:
+        verdict = DIFFERENT
+    caveat = of_steps or stricter_edit_caveats.either(
+        stricter_edit_caveats.more_victims, stricter_edit_caveats.fault_until_end(around[1])
     )
+    if not (strictness.is_part(before, after) or strictness.is_random(before)):
+        caveat = stricter_edit_caveats.always("the previous nodes are no longer targeted")
     differ.add(verdict, "target", "the target", old, new, scope, lines=lines, caveat=caveat)
 
 
@@ -278,13 +293,14 @@ def compare_fault_uses(differ: Differ, old: m.FaultUse, new: m.FaultUse, scope: 
     for position, (one, other) in enumerate(zip(old.arguments, new.arguments, strict=True)):
         if differ.same(one, other, scope):
             continue
+        shared = [differ.new_local() for _ in old.arguments]
+        given = [(*shared[:position], form, *shared[position + 1 :])
+                 for form in differ.forms(one, other, scope)]  # fmt: skip
+        trial = _compare_expanded(differ, old, new, (given[0], given[1]))
         if "nodes" in (one.type, other.type) or "cluster" in (one.type, other.type):
-            compare_target(differ, one, other, scope, (old, new))
+            caveat = trial.caveat if trial.verdict is STRONGER else _OTHER_USE_CAVEAT
+            compare_target(differ, one, other, scope, (old, new), caveat)
         else:
-            shared = [differ.new_local() for _ in old.arguments]
-            given = [(*shared[:position], form, *shared[position + 1 :])
-                     for form in differ.forms(one, other, scope)]  # fmt: skip
-            trial = _compare_expanded(differ, old, new, (given[0], given[1]))
             differ.add(
                 _verdict_of(trial),
                 "fault-amount",
@@ -307,7 +323,7 @@ def compare_injected_kinds(
 
 
 def _injected_kinds(side: Revision, statement: m.Statement) -> set[str]:
-    parts = expanded_parts(side, statement)
+    parts = expanded_parts(side.declarations.get, statement)
     return {each.name for each in parts if isinstance(each, m.FaultInjection)} - HEALING_FAULTS
 
 

@@ -14,7 +14,7 @@ Body = tuple[m.Statement, ...]
 class NamedBlock:
     """The statements of a block, each with the names that it sees and with its form.
 
-    The `let`s of constants are left out, because they are compared where they are used.
+    The `let`s that only name a value are left out, because they are compared where they are used.
     """
 
     def __init__(
@@ -24,6 +24,8 @@ class NamedBlock:
         self.targets: list[Form] = []
         """The variables that each statement defines or sets."""
         self.forms: list[Form] = []
+        self.aliases: dict[str, tuple[m.Bind, Form]] = {}
+        """The `let`s that are left out, with their values."""
         self._outer = outer
         self._definitions: list[tuple[str, Form]] = []
         self._visible: list[int] = []
@@ -31,7 +33,13 @@ class NamedBlock:
         env = dict(outer)
         for statement in body:
             defined = {each.name: own[each.name] for each in definitions([statement])}
-            if not (isinstance(statement, m.Bind) and canon.inlined(statement)):
+            value = None
+            if isinstance(statement, m.Bind):
+                # The lines after a `together` get its names from `own`, which has only constants.
+                value = canon.inlined(statement) if is_together else canon.alias(statement, env)
+            if isinstance(statement, m.Bind) and value:
+                self.aliases[statement.name], defined = (statement, value), {statement.name: value}
+            else:
                 self.statements.append(statement)
                 self._visible.append(len(self._definitions))
                 targets = _targets(canon, statement, env, defined)

@@ -69,7 +69,7 @@ def _shared_role(differ: Differ, statement: Versions) -> _Role | None:
 
 def _role(side: Revision, statement: m.Statement) -> _Role | None:
     role = None
-    for each in expanded_parts(side, statement):
+    for each in expanded_parts(side.declarations.get, statement):
         if isinstance(each, m.Expect | m.Eventually | m.Stays) or _runs_tests_once(side, each):
             role = _Role.CHECK
         elif isinstance(each, m.Run | m.Explore | m.ExploreTogether | m.Play) or (

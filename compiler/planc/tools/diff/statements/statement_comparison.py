@@ -36,12 +36,19 @@ from planc.tools.diff.statements.overlap_comparison import compare_overlaps
 
 def compare_statements(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> None:
     """Compare two paired statements. Any difference results in at least one change."""
+    with differ.completed("step", "the step", old, new, scope):
+        _compare_by_rules(differ, old, new, scope)
+
+
+def _compare_by_rules(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> None:
     before = len(differ.found)
     compare = _COMPARATORS.get(type(new))
     if compare is not None and compare is _COMPARATORS.get(type(old)):
         compare(differ, old, new, scope)
     elif injects_fault(old):
         fault_comparison.compare_injected_kinds(differ, old, new, scope)
+    elif not isinstance(new, m.Play):
+        differ.different("step", "the step", old, new, scope)
     declared = [getattr(each, "invariant", False) for each in (old, new)]
     if declared[0] != declared[1]:
         texts = ["declared" if each else "not declared" for each in declared]
@@ -59,7 +66,7 @@ def compare_runs(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
              for side, part in ((differ.old, old), (differ.new, new))]  # fmt: skip
     lines = (old.span, new.span)
     verdict = by_set(loads[0], loads[1], STRONGER)
-    caveat: stricter_edit_caveats.Caveat = stricter_edit_caveats.other_load
+    caveat: stricter_edit_caveats.Caveat = stricter_edit_caveats.heavier_load
     if verdict is DIFFERENT and len(old.workloads) == len(new.workloads) == 1:
         verdict, caveat = compare_replacement(differ, old.workloads[0], new.workloads[0])
     shown = [", ".join(each.name for each in part.workloads) for part in (old, new)]
@@ -75,7 +82,14 @@ def compare_runs(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
         )
         differ.add(verdict, "window", "the deadline", old.duration, new.duration,
                    scope, lines=lines)  # fmt: skip
-        expectation_comparison.compare_condition(differ, old.until, new.until, scope)
+        expectation_comparison.compare_condition(
+            differ,
+            old.until,
+            new.until,
+            scope,
+            caveat=stricter_edit_caveats.longer_load(new),
+            is_check=False,
+        )
     elif old.until is not new.until:
         # A run with `until` may end before its faults and load have had any effect.
         differ.add(
@@ -96,7 +110,7 @@ def compare_runs(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
             new.duration,
             scope,
             lines,
-            stricter_edit_caveats.longer_load,
+            stricter_edit_caveats.longer_load(new),
         )
     compare_run_rates(differ, old, new, scope)
     _compare_timelines(differ, old, new, scope)
@@ -173,7 +187,7 @@ def _compare_amount(
 
 
 def compare_over(differ: Differ, old: m.Over, new: m.Over, scope: Scope) -> None:
-    lines, later = (old.span, new.span), stricter_edit_caveats.later_steps(new)
+    lines, later = (old.span, new.span), stricter_edit_caveats.longer_step(new)
     _compare_amount(
         differ, "duration", "the timeline", old.duration, new.duration, scope, lines, later
     )
@@ -239,7 +253,7 @@ def compare_repeat_times(
         new.times,
         scope,
         (old.span, new.span),
-        stricter_edit_caveats.of_statements(new.body),
+        stricter_edit_caveats.of_statements(new.body, new),
     )
     compare_blocks(differ, old.body, new.body, scope)
 
@@ -256,7 +270,7 @@ def compare_repeat_every(
         new.every,
         scope,
         lines=(old.span, new.span),
-        caveat=stricter_edit_caveats.of_statements(new.body),
+        caveat=stricter_edit_caveats.of_statements(new.body, new),
     )
     compare_blocks(differ, old.body, new.body, scope)
 
@@ -264,7 +278,7 @@ def compare_repeat_every(
 def compare_picks(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> None:
     if not differ.same(old.count, new.count, scope):
         _compare_amount(differ, "fault-rhythm", "the number of picks", old.count, new.count, scope,
-                 (old.span, new.span), stricter_edit_caveats.more_faults)  # fmt: skip
+                 (old.span, new.span), stricter_edit_caveats.of_statements(new, new))  # fmt: skip
     forms = ([differ.old_canon.block(each.body, scope.old) for each in old.choices],
              [differ.new_canon.block(each.body, scope.new) for each in new.choices])  # fmt: skip
     pairs = pair(*forms, ([0] * len(forms[0]), [0] * len(forms[1])))
@@ -338,7 +352,15 @@ def compare_deadlines(
     scope: Scope,
 ) -> None:
     _compare_deadline(differ, old, new, scope)
-    expectation_comparison.compare_condition(differ, old.condition, new.condition, scope)
+    # A stricter condition is met later.
+    expectation_comparison.compare_condition(
+        differ,
+        old.condition,
+        new.condition,
+        scope,
+        caveat=stricter_edit_caveats.longer_step(new),
+        is_check=isinstance(new, m.Eventually),
+    )
 
 
 def compare_stays(differ: Differ, old: m.Stays, new: m.Stays, scope: Scope) -> None:
@@ -350,7 +372,7 @@ def compare_stays(differ: Differ, old: m.Stays, new: m.Stays, scope: Scope) -> N
         new.duration,
         scope,
         (old.span, new.span),
-        stricter_edit_caveats.later_steps(new),
+        stricter_edit_caveats.longer_step(new),
     )
     expectation_comparison.compare_condition(differ, old.condition, new.condition, scope)
 
@@ -371,7 +393,14 @@ def compare_expect(differ: Differ, old: m.Expect, new: m.Expect, scope: Scope) -
 
 def compare_explore(differ: Differ, old: m.Explore, new: m.Explore, scope: Scope) -> None:
     _compare_amount(
-        differ, "load", "the number of steps", old.steps, new.steps, scope, (old.span, new.span)
+        differ,
+        "load",
+        "the number of steps",
+        old.steps,
+        new.steps,
+        scope,
+        (old.span, new.span),
+        stricter_edit_caveats.longer_step(new),
     )
 
 
