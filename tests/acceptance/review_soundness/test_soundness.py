@@ -10,7 +10,17 @@ from .trial import Gate, Outcome, ask_gate, outcomes_of, run_versions
 
 pytestmark = pytest.mark.process
 
-FORMER_VIOLATIONS = [(1, 13), (1, 34), (1, 67), (1, 68), (1, 149), (1, 156), (1, 369), (3, 439)]
+FORMER_VIOLATIONS = [
+    (1, 13),
+    (1, 34),
+    (1, 67),
+    (1, 68),
+    (1, 149),
+    (1, 156),
+    (1, 369),
+    (3, 439),
+    (139, 1903),
+]
 """The seed and the number of one edit of each kind that the gate once let through."""
 
 

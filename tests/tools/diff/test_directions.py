@@ -189,6 +189,7 @@ HIDING = {
         "10/s; let",
         "10/s { at 1s pause n1 for 1s }; let",
     ),
+    "a longer load that only writes": (f"{RUN} with mix write 100%; {SAFE}", "9s", "90s"),
     "a let of a variable": (
         "let x = 1; set x = 2; expect n1.status.jobs > x + 1",
         "set x = 2; expect n1.status.jobs > x + 1",

@@ -206,7 +206,7 @@ class _Comparator:
         return self._parts[scenario_ref]
 
     def loads(self, parts: Iterable[m.Part]) -> Iterator[m.Part]:
-        """Yield the workloads with the flows that they send, and the test commands that repeat."""
+        """Yield the workloads with their clients and flows, and the test commands that repeat."""
         for run in (each for each in parts if isinstance(each, m.Run)):
             for load in (self.new.declarations.get(each.key) for each in run.workloads):
                 if isinstance(load, m.Suite) and run.duration is not None:
@@ -214,9 +214,9 @@ class _Comparator:
                 elif isinstance(load, m.Workload):
                     yield load
                     client, mix = self.new.declarations.get(load.client.key), dict(load.mix)
-                    for each in client.operations if isinstance(client, m.Client) else ():
-                        if isinstance(each.action, m.Flow) and (not mix or mix.get(each.name)):
-                            yield each.action
+                    if isinstance(client, m.Client):
+                        sent = (e.action for e in client.operations if not mix or mix.get(e.name))
+                        yield from (client, *(each for each in sent if isinstance(each, m.Flow)))
 
     def files_of_services(self) -> None:
         reported: set[str] = set()

@@ -28,15 +28,17 @@ from planc.tools.diff.normalization.side_effects import (
 )
 from planc_vocabulary.faults import FAULTS, SELF_HEALING
 from planc_vocabulary.measures import MEASURES
+from planc_vocabulary.operation_verbs import READING_VERBS
 
 Parts = Sequence[m.Part]
-"""All parts of a scenario and of its named blocks, with its workloads and their flows."""
+"""All parts of a scenario and of its named blocks, with its workloads, their clients and flows."""
 Caveat = Callable[[Parts], str]
 """Returns how an edit can make a scenario easier to pass, or "" if it cannot."""
 
 _RATIO_MEASURES = [row.name for row in MEASURES.values() if row.type == "percent"]
 _RATE_MEASURES = [row.name for row in MEASURES.values() if row.type in ("rate", "bandwidth")]
 _EXTREMES = ("max", "min", "p100", "increase")
+_SHOWING_VERBS = READING_VERBS | {"acquire", "dequeue", "pop", "txn"}
 _MORE_TIME = "the system gets more time before a later check"
 
 
@@ -81,13 +83,29 @@ def longer_load(run: m.Run | None = None) -> Caveat:
                 return f"more operations dilute the bad ones in `{measure.name}`"
         find = _finder(parts)
         for each in [run] if run else (e for e in parts if isinstance(e, m.Run)):
-            # A property also judges the requests of the added time, so nothing catches up unseen.
-            later = (e for e in _place(parts, each).later if not _is_property(e))
+            later = _place(parts, each).later
+            if _reads_data(each, parts):
+                # A property also judges the reads of the added time, so nothing catches up unseen.
+                later = [e for e in later if not _is_property(e)]
             if any(observes_system(find, e) for e in later):
                 return _MORE_TIME
         return expected_failure(parts)
 
     return caveat
+
+
+def _reads_data(run: m.Run, parts: Parts) -> bool:
+    """Return whether each workload of a run has an operation that shows the stored data."""
+    declared = {each.key: each for each in parts if isinstance(each, m.Workload | m.Client)}
+
+    def reads(load: object) -> bool:
+        client = declared.get(load.client.key) if isinstance(load, m.Workload) else None
+        if not (isinstance(load, m.Workload) and isinstance(client, m.Client)):
+            return False
+        sent = (e for e in client.operations if not load.mix or dict(load.mix).get(e.name))
+        return any(each.meaning.verb in _SHOWING_VERBS for each in sent)
+
+    return all(reads(declared.get(each.key)) for each in run.workloads)
 
 
 def _has_fixed_end(window: m.Window | None) -> bool:
