@@ -163,7 +163,7 @@ HIDING = {
     ),
     "all of in steps": ("all_have(store)", "all of members", "members"),
     "all of in an argument": ("all_have(store)", "all_have(store)", "all_have(n1)"),
-    "more nodes, but other ones": (READ, "on n1", "on followers(store)"),
+    "more nodes, but other ones": (READ, "on n1", "on all of followers(store)"),
     "more nodes that are spared": ("spare([n1])", "[n1]", "[n1, n2]"),
     "more nodes that are healed": (f"stop n1, n2; start n1; {READ}", "start n1", "start n1, n2"),
     "a factor of unknown sign": ("expect n1.status.jobs < 2 * n2.status.jobs", "2 * n", "1.5 * n"),
