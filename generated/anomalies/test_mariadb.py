@@ -21,7 +21,7 @@ PLAN = planc.plan(
 mariadb = planc.library("@planc/mariadb.plan")
 anomalies = planc.library("systems/anomalies.py")
 
-# > let dirty_reads = ["aborted read", "intermediate read", "circular rea...
+# > let dirty_reads = ["aborted read", "intermediate read", "circular reads", "vanishing transaction",
 dirty_reads = planc.let(
     "dirty_reads",
     [
@@ -43,7 +43,7 @@ dirty_reads = planc.let(
     ],
 )
 
-# > let fresh_reads = ["phantom", "phantom at a delete", "non-repeatable ...
+# > let fresh_reads = ["phantom", "phantom at a delete", "non-repeatable read", "lost update",
 fresh_reads = planc.let(
     "fresh_reads",
     [
@@ -62,7 +62,7 @@ fresh_reads = planc.let(
     ],
 )
 
-# > let fresh_writes = ["phantom at a delete", "lost update", "read skew ...
+# > let fresh_writes = ["phantom at a delete", "lost update", "read skew at a delete",
 fresh_writes = planc.let(
     "fresh_writes",
     [

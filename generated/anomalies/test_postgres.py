@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "PostgreSQL's isolation levels allow only the documented anomali...
+# > plan "PostgreSQL's isolation levels allow only the documented anomalies" {
 PLAN = planc.plan(
     "PostgreSQL's isolation levels allow only the documented anomalies",
     source="plans/anomalies/postgres.plan",
@@ -20,7 +20,7 @@ PLAN = planc.plan(
 postgres = planc.library("@planc/postgres.plan")
 anomalies = planc.library("systems/anomalies.py")
 
-# > let snapshots = ["write skew", "write skew by key", "write skew of a ...
+# > let snapshots = ["write skew", "write skew by key", "write skew of a list", "read-only anomaly", "control"]
 snapshots = planc.let(
     "snapshots",
     [
@@ -32,7 +32,7 @@ snapshots = planc.let(
     ],
 )
 
-# > let fresh_reads = ["phantom", "phantom at a delete", "non-repeatable ...
+# > let fresh_reads = ["phantom", "phantom at a delete", "non-repeatable read", "lost update",
 fresh_reads = planc.let(
     "fresh_reads",
     [
@@ -51,7 +51,7 @@ fresh_reads = planc.let(
     ],
 )
 
-# > let cursors = ["lost update through a cursor", "lost update through a...
+# > let cursors = ["lost update through a cursor", "lost update through a cursor that waits"]
 cursors = planc.let(
     "cursors",
     ["lost update through a cursor", "lost update through a cursor that waits"],

@@ -63,11 +63,11 @@ async def test_jobs_survive_a_server_crash_and_a_power_loss(s: planc.Scenario) -
 
     # > run producers for 4s {
     # facts: workload=producers
-    async with s.run(producers, seconds=4.0) as run:
+    async with s.run(producers, seconds=planc.quantity("4s")) as run:
         # > at 1s crash n1 for 500ms
         # facts: fault=crash
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.crash(planc.node(work, "n1"), seconds=planc.quantity("500ms")),
         )
 
@@ -81,7 +81,7 @@ async def test_jobs_survive_a_server_crash_and_a_power_loss(s: planc.Scenario) -
 
     # > run workers for 4s
     # facts: workload=workers
-    async with s.run(workers, seconds=4.0):
+    async with s.run(workers, seconds=planc.quantity("4s")):
         pass
 
     # > expect history is at-least-once
@@ -110,10 +110,13 @@ async def test_a_server_with_a_full_disk_refuses_jobs_until_space_is_freed(
 
     # > run producers for 4s {
     # facts: workload=producers
-    async with s.run(producers, seconds=4.0) as run:
+    async with s.run(producers, seconds=planc.quantity("4s")) as run:
         # > at 1s fill disk of n1 for 1s
         # facts: fault=fill_disk
-        run.at(1.0, planc.fill_disk(planc.node(work, "n1"), seconds=1.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.fill_disk(planc.node(work, "n1"), seconds=planc.quantity("1s")),
+        )
 
     # > expect n1.running
     # facts: check, expectation
@@ -129,7 +132,7 @@ async def test_a_server_with_a_full_disk_refuses_jobs_until_space_is_freed(
 
     # > run workers for 4s
     # facts: workload=workers
-    async with s.run(workers, seconds=4.0):
+    async with s.run(workers, seconds=planc.quantity("4s")):
         pass
 
     # > expect history is at-least-once

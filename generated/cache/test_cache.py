@@ -32,13 +32,13 @@ steady = planc.workload(
     on=caches,
     client=cache.cached,
     clients=10,
-    rate=100.0,
+    rate=planc.quantity("100/s"),
     mix={
         "read": 0.7,
         "write": 0.3,
     },
     keys=planc.keys(50, "latest"),
-    values=planc.sized(100, planc.quantity("1KiB")),
+    values=planc.sized(planc.quantity("100B"), planc.quantity("1KiB")),
 )
 
 # > workload patient on caches {
@@ -76,7 +76,7 @@ counters = planc.workload(
     on=caches,
     client=cache.cached,
     clients=4,
-    rate=50.0,
+    rate=planc.quantity("50/s"),
     mix={"increment": 1.0},
     keys=planc.keys(3, "uniform"),
 )
@@ -98,23 +98,23 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
 
     # > run steady for 16s {
     # facts: workload=steady
-    async with s.run(steady, seconds=16.0) as run:
+    async with s.run(steady, seconds=planc.quantity("16s")) as run:
         # > at 3s mark "quiet"
-        run.at(3.0, planc.do_mark("quiet"))
+        run.at(planc.quantity("3s"), planc.do_mark("quiet"))
 
         # > at 4s slow links of n1 by 20ms for 2s
         # facts: fault=slow
         run.at(
-            4.0,
+            planc.quantity("4s"),
             planc.slow(
                 planc.links_of(planc.node(caches, "n1")),
                 planc.quantity("20ms"),
-                seconds=2.0,
+                seconds=planc.quantity("2s"),
             ),
         )
 
         # > at 15s mark "end"
-        run.at(15.0, planc.do_mark("end"))
+        run.at(planc.quantity("15s"), planc.do_mark("end"))
 
     # > expect p50 latency < 10ms
     # facts: expectation, measure=latency
@@ -128,7 +128,7 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
 
     # > expect p99.9 latency of read on steady <= 1s
     # facts: expectation, measure=latency
-    await s.expect(planc.latency("p99.9", of="read", on=steady) <= 1.0)
+    await s.expect(planc.latency("p99.9", of="read", on=steady) <= planc.quantity("1s"))
 
     # > expect mean latency outside faults < 10ms
     # facts: expectation, measure=latency
@@ -144,14 +144,14 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
 
     # > expect throughput >= 90/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput() >= 90.0)
+    await s.expect(planc.throughput() >= planc.quantity("90/s"))
 
     # > expect goodput before faults within 20% of 100/s
     # facts: expectation, measure=goodput
     await s.expect(
         planc.near(
             planc.goodput(window=planc.before_faults()),
-            100.0,
+            planc.quantity("100/s"),
             planc.quantity("20%"),
         ),
     )
@@ -236,23 +236,23 @@ async def test_responses_are_correct_and_complete_even_on_a_busy_host(
 
     # > run patient for 10s {
     # facts: workload=patient
-    async with s.run(patient, seconds=10.0) as run:
+    async with s.run(patient, seconds=planc.quantity("10s")) as run:
         # > at 3s slow links of n1 by 20ms for 3s
         # facts: fault=slow
         run.at(
-            3.0,
+            planc.quantity("3s"),
             planc.slow(
                 planc.links_of(planc.node(caches, "n1")),
                 planc.quantity("20ms"),
-                seconds=3.0,
+                seconds=planc.quantity("3s"),
             ),
         )
 
         # > at 3s mark "slow"
-        run.at(3.0, planc.do_mark("slow"))
+        run.at(planc.quantity("3s"), planc.do_mark("slow"))
 
         # > at 6s mark "free"
-        run.at(6.0, planc.do_mark("free"))
+        run.at(planc.quantity("6s"), planc.do_mark("free"))
 
     # > expect p50 latency during faults >= 20ms
     # facts: expectation, measure=latency
@@ -316,7 +316,7 @@ async def test_a_closed_loop_workload_ends_by_itself(s: planc.Scenario) -> None:
 
     # > expect throughput of write on closed > 10/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput(of="write", on=closed) > 10.0)
+    await s.expect(planc.throughput(of="write", on=closed) > planc.quantity("10/s"))
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -336,7 +336,7 @@ async def test_increments_add_up(s: planc.Scenario) -> None:
 
     # > run counters for 5s
     # facts: workload=counters
-    async with s.run(counters, seconds=5.0):
+    async with s.run(counters, seconds=planc.quantity("5s")):
         pass
 
     # > expect history is counter-total
@@ -391,7 +391,7 @@ async def test_a_cache_that_was_killed_is_empty(s: planc.Scenario) -> None:
             planc.log_of(planc.node(caches, "n1")),
             "(?s)n1 serves.*n1 serves",
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > let after = call cached.read("colour") on n1

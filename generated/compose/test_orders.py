@@ -218,14 +218,24 @@ async def test_each_order_is_shipped_once_and_prices_are_current(
 
     # > run orders, prices for 10s {
     # facts: workload=orders, workload=prices
-    async with s.run(orders, prices, seconds=10.0) as run:
+    async with s.run(orders, prices, seconds=planc.quantity("10s")) as run:
         # > at 3s partition api | cache for 3s
         # facts: fault=partition
-        run.at(3.0, planc.partition(api, planc.node(cache, "cache"), seconds=3.0))
+        run.at(
+            planc.quantity("3s"),
+            planc.partition(
+                api,
+                planc.node(cache, "cache"),
+                seconds=planc.quantity("3s"),
+            ),
+        )
 
         # > at 7s pause db for 2s
         # facts: fault=pause
-        run.at(7.0, planc.pause(planc.node(db, "db"), seconds=2.0))
+        run.at(
+            planc.quantity("7s"),
+            planc.pause(planc.node(db, "db"), seconds=planc.quantity("2s")),
+        )
 
     # > restart db
     # facts: fault=restart
@@ -233,9 +243,9 @@ async def test_each_order_is_shipped_once_and_prices_are_current(
 
     # > eventually within 20s ready(api)
     # facts: check, expectation
-    await s.eventually(planc.is_ready(api), within=20.0)
+    await s.eventually(planc.is_ready(api), within=planc.quantity("20s"))
 
-    # > expect every acknowledged shop.place appears exactly once in call tab...
+    # > expect every acknowledged shop.place appears exactly once in call tables.shipments() on db within 10s
     # facts: appears, check, expectation
     await s.expect(
         planc.appears(
@@ -243,7 +253,7 @@ async def test_each_order_is_shipped_once_and_prices_are_current(
             "exactly once",
             planc.do_call(tables, "shipments", on=planc.node(db, "db")),
             by=planc.var("item"),
-            within=10.0,
+            within=planc.quantity("10s"),
         ),
     )
 

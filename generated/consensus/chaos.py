@@ -16,16 +16,23 @@ def rolling_chaos(target: planc.Expr) -> planc.Action:
         "rolling_chaos",
         # > repeat every 2s..4s {
         planc.repeat_every(
-            planc.between(2.0, 4.0),
+            planc.between(planc.quantity("2s"), planc.quantity("4s")),
             # > pick one {
             planc.pick(
                 1,
                 # > weight 3 crash any 1 of target for 2s
-                planc.weight(3, planc.crash(planc.any_of(1, target), seconds=2.0)),
+                planc.weight(
+                    3,
+                    planc.crash(planc.any_of(1, target), seconds=planc.quantity("2s")),
+                ),
                 # > weight 4 partition leader(target) | others for 2s
                 planc.weight(
                     4,
-                    planc.partition(planc.leader(target), planc.others(), seconds=2.0),
+                    planc.partition(
+                        planc.leader(target),
+                        planc.others(),
+                        seconds=planc.quantity("2s"),
+                    ),
                 ),
                 # > weight 2 partition minority(target) | others for 2s
                 planc.weight(
@@ -33,15 +40,27 @@ def rolling_chaos(target: planc.Expr) -> planc.Action:
                     planc.partition(
                         planc.minority(target),
                         planc.others(),
-                        seconds=2.0,
+                        seconds=planc.quantity("2s"),
                     ),
                 ),
                 # > weight 2 isolate any 1 of target for 2s
-                planc.weight(2, planc.isolate(planc.any_of(1, target), seconds=2.0)),
+                planc.weight(
+                    2,
+                    planc.isolate(
+                        planc.any_of(1, target),
+                        seconds=planc.quantity("2s"),
+                    ),
+                ),
                 # > weight 1 crash minority(target) for 1s
-                planc.weight(1, planc.crash(planc.minority(target), seconds=1.0)),
+                planc.weight(
+                    1,
+                    planc.crash(planc.minority(target), seconds=planc.quantity("1s")),
+                ),
                 # > weight 1 pause any 1 of target for 1s
-                planc.weight(1, planc.pause(planc.any_of(1, target), seconds=1.0)),
+                planc.weight(
+                    1,
+                    planc.pause(planc.any_of(1, target), seconds=planc.quantity("1s")),
+                ),
                 # > weight 1 slow links of any 2 of target by 60ms +/- 20ms for 2s
                 planc.weight(
                     1,
@@ -49,18 +68,25 @@ def rolling_chaos(target: planc.Expr) -> planc.Action:
                         planc.links_of(planc.any_of(2, target)),
                         planc.quantity("60ms"),
                         jitter=planc.quantity("20ms"),
-                        seconds=2.0,
+                        seconds=planc.quantity("2s"),
                     ),
                 ),
                 # > weight 1 skew any 1 of target by 10s for 3s
-                planc.weight(1, planc.skew(planc.any_of(1, target), 10.0, seconds=3.0)),
+                planc.weight(
+                    1,
+                    planc.skew(
+                        planc.any_of(1, target),
+                        planc.quantity("10s"),
+                        seconds=planc.quantity("3s"),
+                    ),
+                ),
                 # > weight 1 drop 10% on links of any 2 of target for 2s
                 planc.weight(
                     1,
                     planc.drop(
                         planc.links_of(planc.any_of(2, target)),
                         planc.quantity("10%"),
-                        seconds=2.0,
+                        seconds=planc.quantity("2s"),
                     ),
                 ),
             ),

@@ -39,7 +39,7 @@ registers = planc.workload(
     on=store,
     client=raft.kv,
     clients=8,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.4,
         "write": 0.5,
@@ -54,7 +54,7 @@ updates = planc.workload(
     on=compacting,
     client=raft.kv,
     clients=8,
-    rate=50.0,
+    rate=planc.quantity("50/s"),
     mix={
         "read": 0.3,
         "write": 0.7,
@@ -76,46 +76,50 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
     s: planc.Scenario,
 ) -> None:
 
-    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
     # facts: check, expectation
     await s.never(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.negate(planc.same(planc.nodes_of(store)["status"]["digest"])),
         ),
     )
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > let away = any 1 of followers(store)
     away = await s.fetch("away", planc.any_of(1, planc.followers(store)))
 
     # > run registers for 12s {
     # facts: workload=registers
-    async with s.run(registers, seconds=12.0) as run:
+    async with s.run(registers, seconds=planc.quantity("12s")) as run:
         # > at 2s crash away for 5s
         # facts: fault=crash
-        run.at(2.0, planc.crash(away, seconds=5.0))
+        run.at(planc.quantity("2s"), planc.crash(away, seconds=planc.quantity("5s")))
 
         # > at 4s crash leader(store) for 1s
         # facts: fault=crash
-        run.at(4.0, planc.crash(planc.leader(store), seconds=1.0))
+        run.at(
+            planc.quantity("4s"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("1s")),
+        )
 
     # > expect max(nodes(store).status.snapshot_index) == 0
     # facts: check, expectation
-    await s.expect(
-        planc.max_(planc.status_of(planc.nodes_of(store))["snapshot_index"]) == 0,
-    )
+    await s.expect(planc.max_(planc.nodes_of(store)["status"]["snapshot_index"]) == 0)
 
-    # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    # > eventually within 5s same(nodes(store).status.applied) and same(nodes(store).status.digest)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.same(planc.nodes_of(store)["status"]["digest"]),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > expect history is linearizable
@@ -136,19 +140,20 @@ async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
     s: planc.Scenario,
 ) -> None:
 
-    # > never same(nodes(compacting).status.applied) and not same(nodes(compa...
+    # > never same(nodes(compacting).status.applied) and not same(nodes(compacting).status.digest)
     # facts: check, expectation
     await s.never(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(compacting))["applied"]),
-            planc.negate(
-                planc.same(planc.status_of(planc.nodes_of(compacting))["digest"]),
-            ),
+            planc.same(planc.nodes_of(compacting)["status"]["applied"]),
+            planc.negate(planc.same(planc.nodes_of(compacting)["status"]["digest"])),
         ),
     )
 
     # > wait until count(leaders(compacting)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(compacting)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(compacting)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > let away = any 1 of followers(compacting)
     away = await s.fetch("away", planc.any_of(1, planc.followers(compacting)))
@@ -159,7 +164,7 @@ async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
 
     # > run updates for 6s
     # facts: workload=updates
-    async with s.run(updates, seconds=6.0):
+    async with s.run(updates, seconds=planc.quantity("6s")):
         pass
 
     # > start away
@@ -168,21 +173,21 @@ async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
 
     # > run updates for 6s
     # facts: workload=updates
-    async with s.run(updates, seconds=6.0):
+    async with s.run(updates, seconds=planc.quantity("6s")):
         pass
 
     # > expect away.status.snapshot_index > 50
     # facts: check, expectation
-    await s.expect(planc.status_of(away)["snapshot_index"] > 50)
+    await s.expect(away["status"]["snapshot_index"] > 50)
 
-    # > eventually within 5s same(nodes(compacting).status.applied) and same(...
+    # > eventually within 5s same(nodes(compacting).status.applied) and same(nodes(compacting).status.digest)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(compacting))["applied"]),
-            planc.same(planc.status_of(planc.nodes_of(compacting))["digest"]),
+            planc.same(planc.nodes_of(compacting)["status"]["applied"]),
+            planc.same(planc.nodes_of(compacting)["status"]["digest"]),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > expect history is linearizable

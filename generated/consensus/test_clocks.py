@@ -32,7 +32,7 @@ registers = planc.workload(
     on=store,
     client=raft.roaming_kv,
     clients=10,
-    rate=50.0,
+    rate=planc.quantity("50/s"),
     mix={
         "read": 0.6,
         "write": 0.3,
@@ -56,33 +56,68 @@ async def test_clocks_that_jump_and_run_fast_break_no_guarantee(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 30s {
     # facts: workload=registers
-    async with s.run(registers, seconds=30.0) as run:
+    async with s.run(registers, seconds=planc.quantity("30s")) as run:
         # > at 3s skew any 2 of store by 5s for 5s
         # facts: fault=skew
-        run.at(3.0, planc.skew(planc.any_of(2, store), 5.0, seconds=5.0))
+        run.at(
+            planc.quantity("3s"),
+            planc.skew(
+                planc.any_of(2, store),
+                planc.quantity("5s"),
+                seconds=planc.quantity("5s"),
+            ),
+        )
 
         # > at 10s jump leader(store) by -10s for 6s
         # facts: fault=jump
-        run.at(10.0, planc.jump(planc.leader(store), -10.0, seconds=6.0))
+        run.at(
+            planc.quantity("10s"),
+            planc.jump(
+                planc.leader(store),
+                planc.quantity("-10s"),
+                seconds=planc.quantity("6s"),
+            ),
+        )
 
         # > at 11s partition leader(store) | others for 4s
         # facts: fault=partition
-        run.at(11.0, planc.partition(planc.leader(store), planc.others(), seconds=4.0))
+        run.at(
+            planc.quantity("11s"),
+            planc.partition(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("4s"),
+            ),
+        )
 
         # > at 20s drift any 2 of store by 2% for 5s
         # facts: fault=drift
         run.at(
-            20.0,
-            planc.drift(planc.any_of(2, store), planc.quantity("2%"), seconds=5.0),
+            planc.quantity("20s"),
+            planc.drift(
+                planc.any_of(2, store),
+                planc.quantity("2%"),
+                seconds=planc.quantity("5s"),
+            ),
         )
 
         # > at 21s skew leader(store) by -5s for 5s
         # facts: fault=skew
-        run.at(21.0, planc.skew(planc.leader(store), -5.0, seconds=5.0))
+        run.at(
+            planc.quantity("21s"),
+            planc.skew(
+                planc.leader(store),
+                planc.quantity("-5s"),
+                seconds=planc.quantity("5s"),
+            ),
+        )
 
         # > always count(leaders(store) by term) <= 1
         # facts: check, expectation

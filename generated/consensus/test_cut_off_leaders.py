@@ -32,7 +32,7 @@ registers = planc.workload(
     on=store,
     client=raft.roaming_kv,
     clients=8,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.5,
         "write": 0.4,
@@ -56,18 +56,35 @@ async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 15s {
     # facts: workload=registers
-    async with s.run(registers, seconds=15.0) as run:
+    async with s.run(registers, seconds=planc.quantity("15s")) as run:
         # > at 4s partition leader(store) | others for 3s
         # facts: fault=partition
-        run.at(4.0, planc.partition(planc.leader(store), planc.others(), seconds=3.0))
+        run.at(
+            planc.quantity("4s"),
+            planc.partition(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("3s"),
+            ),
+        )
 
         # > at 10s partition leader(store) | others for 3s
         # facts: fault=partition
-        run.at(10.0, planc.partition(planc.leader(store), planc.others(), seconds=3.0))
+        run.at(
+            planc.quantity("10s"),
+            planc.partition(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("3s"),
+            ),
+        )
 
         # > always count(leaders(store) by term) <= 1
         # facts: check, expectation
@@ -75,7 +92,10 @@ async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -86,7 +106,7 @@ async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-# > scenario "one-way and partial partitions neither stop nor split the s...
+# > scenario "one-way and partial partitions neither stop nor split the store" {
 @planc.scenario(
     PLAN,
     "one-way and partial partitions neither stop nor split the store",
@@ -100,28 +120,45 @@ async def test_one_way_and_partial_partitions_neither_stop_nor_split_the(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 30s {
     # facts: workload=registers
-    async with s.run(registers, seconds=30.0) as run:
+    async with s.run(registers, seconds=planc.quantity("30s")) as run:
         # > at 3s partition leader(store) -> others for 4s
         # facts: fault=partition_one_way
         run.at(
-            3.0,
-            planc.partition_one_way(planc.leader(store), planc.others(), seconds=4.0),
+            planc.quantity("3s"),
+            planc.partition_one_way(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("4s"),
+            ),
         )
 
         # > at 11s partition others -> leader(store) for 4s
         # facts: fault=partition_one_way
         run.at(
-            11.0,
-            planc.partition_one_way(planc.others(), planc.leader(store), seconds=4.0),
+            planc.quantity("11s"),
+            planc.partition_one_way(
+                planc.others(),
+                planc.leader(store),
+                seconds=planc.quantity("4s"),
+            ),
         )
 
         # > at 19s bridge through any 1 of followers(store) for 5s
         # facts: fault=bridge
-        run.at(19.0, planc.bridge(planc.any_of(1, planc.followers(store)), seconds=5.0))
+        run.at(
+            planc.quantity("19s"),
+            planc.bridge(
+                planc.any_of(1, planc.followers(store)),
+                seconds=planc.quantity("5s"),
+            ),
+        )
 
         # > always count(leaders(store) by term) <= 1
         # facts: check, expectation
@@ -129,7 +166,10 @@ async def test_one_way_and_partial_partitions_neither_stop_nor_split_the(
 
     # > eventually within 3s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=3.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("3s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -145,4 +185,4 @@ async def test_one_way_and_partial_partitions_neither_stop_nor_split_the(
 
     # > expect recovery after each fault < 5s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 5.0)
+    await s.expect(planc.recovery() < planc.quantity("5s"))

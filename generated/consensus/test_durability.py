@@ -33,7 +33,7 @@ writers = planc.workload(
     on=store,
     client=raft.kv,
     clients=6,
-    rate=60.0,
+    rate=planc.quantity("60/s"),
     mix={
         "read": 0.3,
         "write": 0.7,
@@ -55,7 +55,7 @@ async def test_all_nodes_lose_power_at_once(s: planc.Scenario) -> None:
 
     # > run writers for 4s
     # facts: workload=writers
-    async with s.run(writers, seconds=4.0):
+    async with s.run(writers, seconds=planc.quantity("4s")):
         pass
 
     # > for round in [1, 2, 3] {
@@ -69,11 +69,14 @@ async def test_all_nodes_lose_power_at_once(s: planc.Scenario) -> None:
         await s.do(planc.start(planc.all_of(store)))
 
         # > wait until count(leaders(store)) == 1 within 5s
-        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+        await s.wait_until(
+            planc.count(planc.leaders(store)) == 1,
+            within=planc.quantity("5s"),
+        )
 
         # > run writers for 3s
         # facts: workload=writers
-        async with s.run(writers, seconds=3.0):
+        async with s.run(writers, seconds=planc.quantity("3s")):
             pass
 
     # > expect no acknowledged write is lost
@@ -99,25 +102,31 @@ async def test_a_node_whose_disk_fails_stops_and_the_others_continue(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > let bad = first(followers(store))
     bad = await s.fetch("bad", planc.first(planc.followers(store)))
 
     # > run writers for 10s {
     # facts: workload=writers
-    async with s.run(writers, seconds=10.0) as run:
+    async with s.run(writers, seconds=planc.quantity("10s")) as run:
         # > at 3s fail fsync of bad for 3s
         # facts: fault=fail_fsync
-        run.at(3.0, planc.fail_fsync(bad, seconds=3.0))
+        run.at(
+            planc.quantity("3s"),
+            planc.fail_fsync(bad, seconds=planc.quantity("3s")),
+        )
 
         # > at 4s expect not bad.running
         # facts: check, expectation
-        run.at(4.0, planc.do_expect(planc.negate(bad["running"])))
+        run.at(planc.quantity("4s"), planc.do_expect(planc.negate(bad["running"])))
 
         # > at 7s start bad
         # facts: fault=start
-        run.at(7.0, planc.start(bad))
+        run.at(planc.quantity("7s"), planc.start(bad))
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation

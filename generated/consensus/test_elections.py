@@ -32,7 +32,7 @@ registers = planc.workload(
     on=store,
     client=raft.kv,
     clients=8,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.5,
         "write": 0.4,
@@ -93,7 +93,7 @@ async def test_no_term_has_two_leaders_under_random_faults(s: planc.Scenario) ->
 
     # > run registers for 24s {
     # facts: workload=registers
-    async with s.run(registers, seconds=24.0) as run:
+    async with s.run(registers, seconds=planc.quantity("24s")) as run:
         # > restless_elections(store)
         # facts: fault=crash, fault=partition, fault=restart, fault=slow
         run.do(restless_elections(store))
@@ -104,7 +104,10 @@ async def test_no_term_has_two_leaders_under_random_faults(s: planc.Scenario) ->
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable

@@ -32,7 +32,7 @@ registers = planc.workload(
     on=store,
     client=raft.kv,
     clients=8,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.5,
         "write": 0.4,
@@ -50,7 +50,7 @@ def late_crash(target: planc.Expr) -> planc.Action:
         # > wait 200ms
         planc.do_wait(planc.quantity("200ms")),
         # > crash target for 1s
-        planc.crash(target, seconds=1.0),
+        planc.crash(target, seconds=planc.quantity("1s")),
     )
 
 
@@ -73,7 +73,7 @@ def cut_off_in_mid_sentence(target: planc.Expr) -> planc.Action:
     )
 
 
-# > scenario "a killed leader is replaced, and writes succeed again, with...
+# > scenario "a killed leader is replaced, and writes succeed again, within 5 s" {
 @planc.scenario(
     PLAN,
     "a killed leader is replaced, and writes succeed again, within 5 s",
@@ -88,11 +88,11 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
 
     # > run registers for 18s {
     # facts: workload=registers
-    async with s.run(registers, seconds=18.0) as run:
+    async with s.run(registers, seconds=planc.quantity("18s")) as run:
         # > at 4s cut_off_in_mid_sentence(leader(store))
         # facts: fault=crash, fault=partition_one_way
         run.at(
-            4.0,
+            planc.quantity("4s"),
             planc.invoke(
                 cut_off_in_mid_sentence,
                 planc.argument("target", planc.leader(store)),
@@ -101,12 +101,15 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
 
         # > at 7s crash leader(store) for 3s
         # facts: fault=crash
-        run.at(7.0, planc.crash(planc.leader(store), seconds=3.0))
+        run.at(
+            planc.quantity("7s"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("3s")),
+        )
 
         # > at 12s cut_off_in_mid_sentence(leader(store))
         # facts: fault=crash, fault=partition_one_way
         run.at(
-            12.0,
+            planc.quantity("12s"),
             planc.invoke(
                 cut_off_in_mid_sentence,
                 planc.argument("target", planc.leader(store)),
@@ -119,7 +122,10 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -131,7 +137,7 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
 
     # > expect recovery after each fault < 5s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 5.0)
+    await s.expect(planc.recovery() < planc.quantity("5s"))
 
 
 # > scenario "leaders are killed repeatedly under load" {
@@ -151,7 +157,7 @@ async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> No
         # > repeat every 3s {
         run.do(
             planc.repeat_every(
-                3.0,
+                planc.quantity("3s"),
                 # > cut_off_in_mid_sentence(leader(store))
                 # facts: fault=crash, fault=partition_one_way
                 planc.invoke(
@@ -163,7 +169,10 @@ async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> No
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -175,14 +184,14 @@ async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> No
 
     # > expect recovery after each fault < 3s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 3.0)
+    await s.expect(planc.recovery() < planc.quantity("3s"))
 
     # > expect availability >= 80%
     # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("80%"))
 
 
-# > scenario "a new leader serves no read before it knows what is committ...
+# > scenario "a new leader serves no read before it knows what is committed" {
 @planc.scenario(
     PLAN,
     "a new leader serves no read before it knows what is committed",
@@ -198,7 +207,10 @@ async def test_a_new_leader_serves_no_read_before_it_knows_what_is(
     # > for round in [1, 2, 3] {
     for round_ in await s.each([1, 2, 3]):
         # > wait until count(leaders(store)) == 1 within 5s
-        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+        await s.wait_until(
+            planc.count(planc.leaders(store)) == 1,
+            within=planc.quantity("5s"),
+        )
 
         # > call kv.write("colour", "shade {round}") on leader(store)
         # facts: check
@@ -215,7 +227,10 @@ async def test_a_new_leader_serves_no_read_before_it_knows_what_is(
         await s.do(planc.crash(planc.leader(store)))
 
         # > wait until count(leaders(store)) == 1 within 5s
-        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+        await s.wait_until(
+            planc.count(planc.leaders(store)) == 1,
+            within=planc.quantity("5s"),
+        )
 
         # > let seen = call kv.read("colour") on leader(store)
         # facts: check

@@ -26,8 +26,8 @@ store = planc.cluster(
     planc.nodes(5, raft.raft_kv),
     set={
         "batch": 1,
-        "election_timeout": 3.0,
-        "heartbeat": 1.0,
+        "election_timeout": planc.quantity("3s"),
+        "heartbeat": planc.quantity("1s"),
     },
 )
 
@@ -48,12 +48,12 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     s: planc.Scenario,
 ) -> None:
 
-    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
     # facts: check, expectation
     await s.never(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.negate(planc.same(planc.nodes_of(store)["status"]["digest"])),
         ),
     )
 
@@ -69,7 +69,10 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     )
 
     # > wait until n1.role == "leader" within 60s
-    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)
+    await s.wait_until(
+        planc.node(store, "n1")["role"] == "leader",
+        within=planc.quantity("60s"),
+    )
 
     # > heal
     await s.do(planc.heal())
@@ -80,15 +83,12 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
 
     # > wait until same(nodes(store).status.applied) within 4s
     await s.wait_until(
-        planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-        within=4.0,
+        planc.same(planc.nodes_of(store)["status"]["applied"]),
+        within=planc.quantity("4s"),
     )
 
     # > let before = n1.status.last_index
-    before = await s.fetch(
-        "before",
-        planc.status_of(planc.node(store, "n1"))["last_index"],
-    )
+    before = await s.fetch("before", planc.node(store, "n1")["status"]["last_index"])
 
     # > partition n1, n2 | n3, n4, n5
     # facts: fault=partition
@@ -103,13 +103,13 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
         ),
     )
 
-    # > let refused = http PUT "{url(n1, http)}/kv/colour" json { value: "red...
+    # > let refused = http PUT "{url(n1, http)}/kv/colour" json { value: "red" } timeout 3s
     # facts: check
     refused = await s.http(
         "PUT",
         planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
         json={"value": "red"},
-        timeout=3.0,
+        timeout=planc.quantity("3s"),
         may_fail=True,
     )
 
@@ -119,7 +119,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
 
     # > expect n2.status.last_index > before
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(store, "n2"))["last_index"] > before)
+    await s.expect(planc.node(store, "n2")["status"]["last_index"] > before)
 
     # > crash n1
     # facts: fault=crash
@@ -148,7 +148,10 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     )
 
     # > wait until n5.role == "leader" within 60s
-    await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=60.0)
+    await s.wait_until(
+        planc.node(store, "n5")["role"] == "leader",
+        within=planc.quantity("60s"),
+    )
 
     # > isolate n5
     # facts: fault=isolate
@@ -188,12 +191,15 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     await s.do(planc.start(planc.node(store, "n1")))
 
     # > wait until n1.role == "leader" within 60s
-    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)
+    await s.wait_until(
+        planc.node(store, "n1")["role"] == "leader",
+        within=planc.quantity("60s"),
+    )
 
     # > wait until n3.status.last_index > before within 5s
     await s.wait_until(
-        planc.status_of(planc.node(store, "n3"))["last_index"] > before,
-        within=5.0,
+        planc.node(store, "n3")["status"]["last_index"] > before,
+        within=planc.quantity("5s"),
     )
 
     # > wait 200ms
@@ -224,17 +230,20 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     )
 
     # > wait until n5.role == "leader" within 60s
-    await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=60.0)
+    await s.wait_until(
+        planc.node(store, "n5")["role"] == "leader",
+        within=planc.quantity("60s"),
+    )
 
     # > heal
     await s.do(planc.heal())
 
-    # > eventually within 20s same(nodes(store).status.applied) and same(node...
+    # > eventually within 20s same(nodes(store).status.applied) and same(nodes(store).status.digest)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.same(planc.nodes_of(store)["status"]["digest"]),
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )

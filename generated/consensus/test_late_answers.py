@@ -25,14 +25,14 @@ store = planc.cluster(
     "store",
     planc.nodes(5, raft.raft_kv),
     set={
-        "election_timeout": 3.0,
+        "election_timeout": planc.quantity("3s"),
         "heartbeat": planc.quantity("250ms"),
         "request_timeout": planc.quantity("300ms"),
     },
 )
 
 
-# > scenario "a re-elected leader ignores acknowledgements from its earli...
+# > scenario "a re-elected leader ignores acknowledgements from its earlier term" {
 @planc.scenario(
     PLAN,
     "a re-elected leader ignores acknowledgements from its earlier term",
@@ -46,12 +46,12 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     s: planc.Scenario,
 ) -> None:
 
-    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
     # facts: check, expectation
     await s.never(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.negate(planc.same(planc.nodes_of(store)["status"]["digest"])),
         ),
     )
 
@@ -67,7 +67,10 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     )
 
     # > wait until n1.role == "leader" within 60s
-    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=60.0)
+    await s.wait_until(
+        planc.node(store, "n1")["role"] == "leader",
+        within=planc.quantity("60s"),
+    )
 
     # > heal
     await s.do(planc.heal())
@@ -78,8 +81,8 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
 
     # > wait until min(nodes(store).status.applied) == 2 within 4s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(store))["applied"]) == 2,
-        within=4.0,
+        planc.min_(planc.nodes_of(store)["status"]["applied"]) == 2,
+        within=planc.quantity("4s"),
     )
 
     # > partition n1, n2 | n3, n4, n5
@@ -106,13 +109,13 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
 
     # > for entry in [1, 2, 3] {
     for entry in await s.each([1, 2, 3]):
-        # > let unanswered = http PUT "{url(n1, http)}/kv/colour" json { value: "...
+        # > let unanswered = http PUT "{url(n1, http)}/kv/colour" json { value: "red {entry}" } timeout 3s
         # facts: check
         unanswered = await s.http(
             "PUT",
             planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
             json=planc.record({"value": planc.text("red ", entry)}),
-            timeout=3.0,
+            timeout=planc.quantity("3s"),
             may_fail=True,
         )
 
@@ -122,8 +125,8 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
 
     # > wait until n2.status.last_index == 5 within 3s
     await s.wait_until(
-        planc.status_of(planc.node(store, "n2"))["last_index"] == 5,
-        within=3.0,
+        planc.node(store, "n2")["status"]["last_index"] == 5,
+        within=planc.quantity("3s"),
     )
 
     # > partition n2 -> n1
@@ -137,7 +140,10 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     await s.do(planc.partition(planc.node(store, "n4"), planc.node(store, "n5")))
 
     # > wait until n3.role == "leader" within 20s
-    await s.wait_until(planc.node(store, "n3")["role"] == "leader", within=20.0)
+    await s.wait_until(
+        planc.node(store, "n3")["role"] == "leader",
+        within=planc.quantity("20s"),
+    )
 
     # > partition n2 | n3, n4, n5
     # facts: fault=partition
@@ -157,8 +163,8 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
 
     # > wait until n1.status.last_index == 3 within 3s
     await s.wait_until(
-        planc.status_of(planc.node(store, "n1"))["last_index"] == 3,
-        within=3.0,
+        planc.node(store, "n1")["status"]["last_index"] == 3,
+        within=planc.quantity("3s"),
     )
 
     # > crash n3
@@ -166,15 +172,18 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     await s.do(planc.crash(planc.node(store, "n3")))
 
     # > wait until n1.role == "leader" within 20s
-    await s.wait_until(planc.node(store, "n1")["role"] == "leader", within=20.0)
+    await s.wait_until(
+        planc.node(store, "n1")["role"] == "leader",
+        within=planc.quantity("20s"),
+    )
 
-    # > wait until n4.status.last_index == 4 and n5.status.last_index == 4 wi...
+    # > wait until n4.status.last_index == 4 and n5.status.last_index == 4 within 3s
     await s.wait_until(
         planc.both(
-            planc.status_of(planc.node(store, "n4"))["last_index"] == 4,
-            planc.status_of(planc.node(store, "n5"))["last_index"] == 4,
+            planc.node(store, "n4")["status"]["last_index"] == 4,
+            planc.node(store, "n5")["status"]["last_index"] == 4,
         ),
-        within=3.0,
+        within=planc.quantity("3s"),
     )
 
     # > partition n1 | n5
@@ -206,13 +215,13 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     # > wait 1500ms
     await s.wait(planc.quantity("1500ms"))
 
-    # > let refused = http PUT "{url(n1, http)}/kv/colour" json { value: "blu...
+    # > let refused = http PUT "{url(n1, http)}/kv/colour" json { value: "blue" } timeout 3s
     # facts: check
     refused = await s.http(
         "PUT",
         planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
         json={"value": "blue"},
-        timeout=3.0,
+        timeout=planc.quantity("3s"),
         may_fail=True,
     )
 
@@ -236,7 +245,10 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     await s.do(planc.heal(planc.node(store, "n2")))
 
     # > wait until n5.role == "leader" within 20s
-    await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=20.0)
+    await s.wait_until(
+        planc.node(store, "n5")["role"] == "leader",
+        within=planc.quantity("20s"),
+    )
 
     # > call kv.write("colour", "black") on n5
     # facts: check
@@ -245,12 +257,12 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     # > heal
     await s.do(planc.heal())
 
-    # > eventually within 20s same(nodes(store).status.applied) and same(node...
+    # > eventually within 20s same(nodes(store).status.applied) and same(nodes(store).status.digest)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.same(planc.nodes_of(store)["status"]["digest"]),
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )

@@ -38,7 +38,7 @@ light = planc.workload(
     on=store,
     client=raft.kv,
     clients=3,
-    rate=30.0,
+    rate=planc.quantity("30/s"),
     mix={
         "read": 0.5,
         "write": 0.4,
@@ -63,7 +63,7 @@ contended = planc.workload(
 )
 
 
-# > scenario "nodes stop gracefully, leak nothing, and restart with their...
+# > scenario "nodes stop gracefully, leak nothing, and restart with their state" {
 @planc.scenario(
     PLAN,
     "nodes stop gracefully, leak nothing, and restart with their state",
@@ -77,18 +77,18 @@ async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run light for 3s
     # facts: workload=light
-    async with s.run(light, seconds=3.0):
+    async with s.run(light, seconds=planc.quantity("3s")):
         pass
 
     # > let term = max(nodes(store).status.term)
-    term = await s.fetch(
-        "term",
-        planc.max_(planc.status_of(planc.nodes_of(store))["term"]),
-    )
+    term = await s.fetch("term", planc.max_(planc.nodes_of(store)["status"]["term"]))
 
     # > stop all of store
     # facts: fault=stop
@@ -109,15 +109,18 @@ async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
     await s.do(planc.start(planc.all_of(store)))
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect max(nodes(store).status.term) > term
     # facts: check, expectation
-    await s.expect(planc.max_(planc.status_of(planc.nodes_of(store))["term"]) > term)
+    await s.expect(planc.max_(planc.nodes_of(store)["status"]["term"]) > term)
 
     # > run light for 3s
     # facts: workload=light
-    async with s.run(light, seconds=3.0):
+    async with s.run(light, seconds=planc.quantity("3s")):
         pass
 
     # > expect history is linearizable
@@ -143,11 +146,14 @@ async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
 ) -> None:
 
     # > wait until count(leaders(alone)) == 1 within 2s
-    await s.wait_until(planc.count(planc.leaders(alone)) == 1, within=2.0)
+    await s.wait_until(
+        planc.count(planc.leaders(alone)) == 1,
+        within=planc.quantity("2s"),
+    )
 
     # > run contended for 5s
     # facts: workload=contended
-    async with s.run(contended, seconds=5.0):
+    async with s.run(contended, seconds=planc.quantity("5s")):
         pass
 
     # > expect history is linearizable
@@ -159,7 +165,7 @@ async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     await s.expect(planc.availability() >= planc.quantity("99%"))
 
 
-# > scenario "{size} nodes elect one leader, and a majority is necessary ...
+# > scenario "{size} nodes elect one leader, and a majority is necessary and sufficient" for size in [3, 5, 7] {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -185,7 +191,10 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     )
 
     # > wait until count(leaders(sized)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(sized)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > always count(leaders(sized) by term) <= 1
     # facts: check, expectation
@@ -193,7 +202,7 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
 
     # > expect len(leader(sized).status.members) == size
     # facts: check, expectation
-    await s.expect(planc.len_(planc.status_of(planc.leader(sized))["members"]) == size)
+    await s.expect(planc.len_(planc.leader(sized)["status"]["members"]) == size)
 
     # > call kv.write("colour", "green") on leader(sized)
     # facts: check
@@ -204,7 +213,10 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     await s.do(planc.crash(planc.minority(sized)))
 
     # > wait until count(leaders(sized)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(sized)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > call kv.write("colour", "blue") on leader(sized)
     # facts: check
@@ -215,10 +227,16 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     await s.do(planc.start(planc.all_of(sized)))
 
     # > wait until count(running(sized)) == size within 5s
-    await s.wait_until(planc.count(planc.running(sized)) == size, within=5.0)
+    await s.wait_until(
+        planc.count(planc.running(sized)) == size,
+        within=planc.quantity("5s"),
+    )
 
     # > wait until count(leaders(sized)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(sized)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > let old = leader(sized)
     old = await s.fetch("old", planc.leader(sized))
@@ -227,13 +245,13 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     # facts: fault=partition
     await s.do(planc.partition(old, planc.others()))
 
-    # > let refused = http PUT "{url(old, http)}/kv/colour" json { value: "re...
+    # > let refused = http PUT "{url(old, http)}/kv/colour" json { value: "red" } timeout 3s
     # facts: check
     refused = await s.http(
         "PUT",
         planc.text(planc.url(old, "http"), "/kv/colour"),
         json={"value": "red"},
-        timeout=3.0,
+        timeout=planc.quantity("3s"),
         may_fail=True,
     )
 
@@ -246,7 +264,10 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
 
     # > eventually within 5s count(leaders(sized)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(sized)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(sized)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > let seen = call kv.read("colour") on leader(sized)
     # facts: check

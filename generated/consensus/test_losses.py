@@ -32,7 +32,7 @@ registers = planc.workload(
     on=store,
     client=raft.kv,
     clients=8,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.4,
         "write": 0.5,
@@ -47,7 +47,7 @@ roaming = planc.workload(
     on=store,
     client=raft.roaming_kv,
     clients=8,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.6,
         "write": 0.4,
@@ -68,63 +68,81 @@ roaming = planc.workload(
 async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 28s {
     # facts: workload=registers
-    async with s.run(registers, seconds=28.0) as run:
+    async with s.run(registers, seconds=planc.quantity("28s")) as run:
         # > at 2s crash minority(store) for 2s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.minority(store), seconds=2.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.minority(store), seconds=planc.quantity("2s")),
+        )
 
         # > at 6s partition any 2 of followers(store) | others for 2s
         # facts: fault=partition
         run.at(
-            6.0,
+            planc.quantity("6s"),
             planc.partition(
                 planc.any_of(2, planc.followers(store)),
                 planc.others(),
-                seconds=2.0,
+                seconds=planc.quantity("2s"),
             ),
         )
 
         # > at 7500ms crash leader(store) for 3s
         # facts: fault=crash
-        run.at(planc.quantity("7500ms"), planc.crash(planc.leader(store), seconds=3.0))
+        run.at(
+            planc.quantity("7500ms"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("3s")),
+        )
 
         # > at 13s partition any 2 of followers(store) | others for 2s
         # facts: fault=partition
         run.at(
-            13.0,
+            planc.quantity("13s"),
             planc.partition(
                 planc.any_of(2, planc.followers(store)),
                 planc.others(),
-                seconds=2.0,
+                seconds=planc.quantity("2s"),
             ),
         )
 
         # > at 14500ms crash leader(store) for 3s
         # facts: fault=crash
-        run.at(planc.quantity("14500ms"), planc.crash(planc.leader(store), seconds=3.0))
+        run.at(
+            planc.quantity("14500ms"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("3s")),
+        )
 
         # > at 20s partition any 2 of followers(store) | others for 2s
         # facts: fault=partition
         run.at(
-            20.0,
+            planc.quantity("20s"),
             planc.partition(
                 planc.any_of(2, planc.followers(store)),
                 planc.others(),
-                seconds=2.0,
+                seconds=planc.quantity("2s"),
             ),
         )
 
         # > at 21500ms crash leader(store) for 3s
         # facts: fault=crash
-        run.at(planc.quantity("21500ms"), planc.crash(planc.leader(store), seconds=3.0))
+        run.at(
+            planc.quantity("21500ms"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("3s")),
+        )
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation
@@ -140,10 +158,10 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
 
     # > expect recovery after each fault < 5s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 5.0)
+    await s.expect(planc.recovery() < planc.quantity("5s"))
 
 
-# > scenario "with a majority killed, nothing is acknowledged until it re...
+# > scenario "with a majority killed, nothing is acknowledged until it restarts" {
 @planc.scenario(
     PLAN,
     "with a majority killed, nothing is acknowledged until it restarts",
@@ -157,20 +175,29 @@ async def test_with_a_majority_killed_nothing_is_acknowledged_until_it(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run roaming for 18s {
     # facts: workload=roaming
-    async with s.run(roaming, seconds=18.0) as run:
+    async with s.run(roaming, seconds=planc.quantity("18s")) as run:
         # > at 5s crash any 3 of followers(store) for 6s
         # facts: fault=crash
-        run.at(5.0, planc.crash(planc.any_of(3, planc.followers(store)), seconds=6.0))
+        run.at(
+            planc.quantity("5s"),
+            planc.crash(
+                planc.any_of(3, planc.followers(store)),
+                seconds=planc.quantity("6s"),
+            ),
+        )
 
         # > at 5050ms mark "lost"
         run.at(planc.quantity("5050ms"), planc.do_mark("lost"))
 
         # > at 11s mark "back"
-        run.at(11.0, planc.do_mark("back"))
+        run.at(planc.quantity("11s"), planc.do_mark("back"))
 
     # > expect goodput of write between "lost" and "back" == 0/s
     # facts: expectation, measure=goodput
@@ -180,7 +207,10 @@ async def test_with_a_majority_killed_nothing_is_acknowledged_until_it(
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -192,4 +222,4 @@ async def test_with_a_majority_killed_nothing_is_acknowledged_until_it(
 
     # > expect recovery after each fault < 8s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 8.0)
+    await s.expect(planc.recovery() < planc.quantity("8s"))

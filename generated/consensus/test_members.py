@@ -37,7 +37,7 @@ registers = planc.workload(
     on=store,
     client=raft.kv,
     clients=8,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.5,
         "write": 0.4,
@@ -47,7 +47,7 @@ registers = planc.workload(
 )
 
 
-# > scenario "two members are added and one is removed without losing a w...
+# > scenario "two members are added and one is removed without losing a write" {
 @planc.scenario(
     PLAN,
     "two members are added and one is removed without losing a write",
@@ -65,36 +65,48 @@ async def test_two_members_are_added_and_one_is_removed_without_losing_a(
     await s.do(planc.start(planc.spares(store)))
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 25s {
     # facts: workload=registers
-    async with s.run(registers, seconds=25.0) as run:
+    async with s.run(registers, seconds=planc.quantity("25s")) as run:
         # > at 3s call admin.add("extra1") on leader(store)
         # facts: check
-        run.at(3.0, planc.do_call(raft.admin, "add", "extra1", on=planc.leader(store)))
+        run.at(
+            planc.quantity("3s"),
+            planc.do_call(raft.admin, "add", "extra1", on=planc.leader(store)),
+        )
 
         # > at 5s call admin.add("extra2") on leader(store)
         # facts: check
-        run.at(5.0, planc.do_call(raft.admin, "add", "extra2", on=planc.leader(store)))
+        run.at(
+            planc.quantity("5s"),
+            planc.do_call(raft.admin, "add", "extra2", on=planc.leader(store)),
+        )
 
         # > at 8s partition leader(store), any 1 of followers(store) | others for 4s
         # facts: fault=partition
         run.at(
-            8.0,
+            planc.quantity("8s"),
             planc.partition(
                 planc.group(
                     planc.leader(store),
                     planc.any_of(1, planc.followers(store)),
                 ),
                 planc.others(),
-                seconds=4.0,
+                seconds=planc.quantity("4s"),
             ),
         )
 
         # > at 16s call admin.remove("n1") on leader(store)
         # facts: check
-        run.at(16.0, planc.do_call(raft.admin, "remove", "n1", on=planc.leader(store)))
+        run.at(
+            planc.quantity("16s"),
+            planc.do_call(raft.admin, "remove", "n1", on=planc.leader(store)),
+        )
 
         # > always count(leaders(store) by term) <= 1
         # facts: check, expectation

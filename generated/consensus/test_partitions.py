@@ -38,7 +38,7 @@ registers = planc.workload(
     on=store,
     client=raft.roaming_kv,
     clients=8,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.5,
         "write": 0.4,
@@ -53,7 +53,7 @@ registers_of_four = planc.workload(
     on=even,
     client=raft.roaming_kv,
     clients=8,
-    rate=30.0,
+    rate=planc.quantity("30/s"),
     mix={
         "read": 0.5,
         "write": 0.5,
@@ -77,15 +77,15 @@ async def test_in_an_even_split_neither_half_acknowledges_a_write(
 
     # > run registers_of_four for 15s {
     # facts: workload=registers_of_four
-    async with s.run(registers_of_four, seconds=15.0) as run:
+    async with s.run(registers_of_four, seconds=planc.quantity("15s")) as run:
         # > at 4s partition n1, n2 | n3, n4 for 5s
         # facts: fault=partition
         run.at(
-            4.0,
+            planc.quantity("4s"),
             planc.partition(
                 planc.group(planc.node(even, "n1"), planc.node(even, "n2")),
                 planc.group(planc.node(even, "n3"), planc.node(even, "n4")),
-                seconds=5.0,
+                seconds=planc.quantity("5s"),
             ),
         )
 
@@ -93,7 +93,7 @@ async def test_in_an_even_split_neither_half_acknowledges_a_write(
         run.at(planc.quantity("4050ms"), planc.do_mark("cut"))
 
         # > at 9s mark "healed"
-        run.at(9.0, planc.do_mark("healed"))
+        run.at(planc.quantity("9s"), planc.do_mark("healed"))
 
         # > always count(leaders(even) by term) <= 1
         # facts: check, expectation
@@ -115,10 +115,10 @@ async def test_in_an_even_split_neither_half_acknowledges_a_write(
 
     # > expect recovery after each fault < 7s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 7.0)
+    await s.expect(planc.recovery() < planc.quantity("7s"))
 
 
-# > scenario "the majority continues, the minority refuses, and nothing i...
+# > scenario "the majority continues, the minority refuses, and nothing is lost after the heal" {
 @planc.scenario(
     PLAN,
     "the majority continues, the minority refuses, and nothing is lost after the heal",
@@ -132,7 +132,10 @@ async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > let cut_off = [leader(store), any 1 of followers(store)]
     cut_off = await s.fetch(
@@ -142,16 +145,23 @@ async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
 
     # > run registers for 20s {
     # facts: workload=registers
-    async with s.run(registers, seconds=20.0) as run:
+    async with s.run(registers, seconds=planc.quantity("20s")) as run:
         # > at 4s partition cut_off | others for 6s
         # facts: fault=partition
-        run.at(4.0, planc.partition(cut_off, planc.others(), seconds=6.0))
+        run.at(
+            planc.quantity("4s"),
+            planc.partition(cut_off, planc.others(), seconds=planc.quantity("6s")),
+        )
 
         # > at 14s partition any 2 of store | others for 4s
         # facts: fault=partition
         run.at(
-            14.0,
-            planc.partition(planc.any_of(2, store), planc.others(), seconds=4.0),
+            planc.quantity("14s"),
+            planc.partition(
+                planc.any_of(2, store),
+                planc.others(),
+                seconds=planc.quantity("4s"),
+            ),
         )
 
     # > expect history is linearizable
@@ -171,12 +181,12 @@ async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
     # > eventually within 5s same(nodes(store).status.digest)
     # facts: check, expectation
     await s.eventually(
-        planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
-        within=5.0,
+        planc.same(planc.nodes_of(store)["status"]["digest"]),
+        within=planc.quantity("5s"),
     )
 
 
-# > scenario "an old leader rejoins as a follower and drops its uncommitt...
+# > scenario "an old leader rejoins as a follower and drops its uncommitted entries" {
 @planc.scenario(
     PLAN,
     "an old leader rejoins as a follower and drops its uncommitted entries",
@@ -190,7 +200,10 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > call kv.write("colour", "green") on leader(store)
     # facts: check
@@ -203,13 +216,13 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
     # facts: fault=partition
     await s.do(planc.partition(old, planc.others()))
 
-    # > let refused = http PUT "{url(old, http)}/kv/colour" json { value: "re...
+    # > let refused = http PUT "{url(old, http)}/kv/colour" json { value: "red" } timeout 3s
     # facts: check
     refused = await s.http(
         "PUT",
         planc.text(planc.url(old, "http"), "/kv/colour"),
         json={"value": "red"},
-        timeout=3.0,
+        timeout=planc.quantity("3s"),
         may_fail=True,
     )
 
@@ -218,7 +231,10 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
     await s.expect(planc.either(refused["code"] == 503, refused["code"] == 421))
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > call kv.write("shape", "round") on leader(store)
     # facts: check
@@ -229,11 +245,14 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
 
     # > eventually within 3s role(old) == "follower"
     # facts: check, expectation
-    await s.eventually(planc.role(old) == "follower", within=3.0)
+    await s.eventually(planc.role(old) == "follower", within=planc.quantity("3s"))
 
     # > eventually within 3s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=3.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("3s"),
+    )
 
     # > call kv.write("size", "small") on leader(store)
     # facts: check
@@ -270,4 +289,4 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
 
     # > expect same(nodes(store).status.digest)
     # facts: check, expectation
-    await s.expect(planc.same(planc.status_of(planc.nodes_of(store))["digest"]))
+    await s.expect(planc.same(planc.nodes_of(store)["status"]["digest"]))

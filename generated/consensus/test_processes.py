@@ -57,32 +57,47 @@ async def test_the_leader_is_killed_then_paused_every_node_is_restarted(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 12s {
     # facts: workload=registers
-    async with s.run(registers, seconds=12.0) as run:
+    async with s.run(registers, seconds=planc.quantity("12s")) as run:
         # > at 1s crash leader(store) for 1s
         # facts: fault=crash
-        run.at(1.0, planc.crash(planc.leader(store), seconds=1.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("1s")),
+        )
 
         # > at 4s pause leader(store) for 1500ms
         # facts: fault=pause
-        run.at(4.0, planc.pause(planc.leader(store), seconds=planc.quantity("1500ms")))
+        run.at(
+            planc.quantity("4s"),
+            planc.pause(planc.leader(store), seconds=planc.quantity("1500ms")),
+        )
 
         # > at 7s restart each of store every 1500ms
         # facts: fault=restart
-        run.at(7.0, planc.restart(planc.each(store), every=planc.quantity("1500ms")))
+        run.at(
+            planc.quantity("7s"),
+            planc.restart(planc.each(store), every=planc.quantity("1500ms")),
+        )
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > eventually within 5s same(nodes(store).status.digest)
     # facts: check, expectation
     await s.eventually(
-        planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
-        within=5.0,
+        planc.same(planc.nodes_of(store)["status"]["digest"]),
+        within=planc.quantity("5s"),
     )
 
     # > expect history is linearizable
@@ -95,4 +110,4 @@ async def test_the_leader_is_killed_then_paused_every_node_is_restarted(
 
     # > expect recovery after each fault < 4s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 4.0)
+    await s.expect(planc.recovery() < planc.quantity("4s"))

@@ -33,7 +33,7 @@ registers = planc.workload(
     on=store,
     client=raft.roaming_kv,
     clients=6,
-    rate=50.0,
+    rate=planc.quantity("50/s"),
     mix={
         "read": 0.5,
         "write": 0.5,
@@ -53,21 +53,24 @@ registers = planc.workload(
 )
 async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
 
-    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
     # facts: check, expectation
     await s.never(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.negate(planc.same(planc.nodes_of(store)["status"]["digest"])),
         ),
     )
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 25s {
     # facts: workload=registers
-    async with s.run(registers, seconds=25.0) as run:
+    async with s.run(registers, seconds=planc.quantity("25s")) as run:
         # > slow links of all of store by 25ms +/- 24ms
         # facts: fault=slow
         run.do(
@@ -80,10 +83,10 @@ async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
 
         # > at 2s {
         run.at(
-            2.0,
+            planc.quantity("2s"),
             # > repeat every 2s {
             planc.repeat_every(
-                2.0,
+                planc.quantity("2s"),
                 # > partition leader(store) | others for 800ms
                 # facts: fault=partition
                 planc.partition(
@@ -98,14 +101,14 @@ async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
         # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
-    # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    # > eventually within 5s same(nodes(store).status.applied) and same(nodes(store).status.digest)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.same(planc.nodes_of(store)["status"]["digest"]),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > expect history is linearizable

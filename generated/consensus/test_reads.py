@@ -32,7 +32,7 @@ registers = planc.workload(
     on=store,
     client=raft.roaming_kv,
     clients=10,
-    rate=50.0,
+    rate=planc.quantity("50/s"),
     mix={
         "read": 0.6,
         "write": 0.3,
@@ -47,7 +47,7 @@ weak_reads = planc.workload(
     on=store,
     client=raft.weak_kv,
     clients=8,
-    rate=80.0,
+    rate=planc.quantity("80/s"),
     mix={
         "read": 0.6,
         "write": 0.4,
@@ -61,7 +61,7 @@ busy = planc.workload(
     on=store,
     client=raft.roaming_kv,
     clients=24,
-    rate=60.0,
+    rate=planc.quantity("60/s"),
     mix={
         "read": 0.7,
         "write": 0.3,
@@ -83,23 +83,40 @@ busy = planc.workload(
 async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run weak_reads for 10s {
     # facts: workload=weak_reads
-    async with s.run(weak_reads, seconds=10.0) as run:
+    async with s.run(weak_reads, seconds=planc.quantity("10s")) as run:
         # > at 2s partition leader(store) | others for 3s
         # facts: fault=partition
-        run.at(2.0, planc.partition(planc.leader(store), planc.others(), seconds=3.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.partition(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("3s"),
+            ),
+        )
 
         # > at 6s partition leader(store) | others for 2s
         # facts: fault=partition
-        run.at(6.0, planc.partition(planc.leader(store), planc.others(), seconds=2.0))
+        run.at(
+            planc.quantity("6s"),
+            planc.partition(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("2s"),
+            ),
+        )
 
         # > at 9s partition leader(store) | others for 800ms
         # facts: fault=partition
         run.at(
-            9.0,
+            planc.quantity("9s"),
             planc.partition(
                 planc.leader(store),
                 planc.others(),
@@ -130,21 +147,31 @@ async def test_confirmed_reads_are_not_stale_under_the_same_schedule(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 10s {
     # facts: workload=registers
-    async with s.run(registers, seconds=10.0) as run:
+    async with s.run(registers, seconds=planc.quantity("10s")) as run:
         # > at 3s partition leader(store) | others for 4s
         # facts: fault=partition
-        run.at(3.0, planc.partition(planc.leader(store), planc.others(), seconds=4.0))
+        run.at(
+            planc.quantity("3s"),
+            planc.partition(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("4s"),
+            ),
+        )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
 
-# > scenario "a leader paused past the election timeout serves no stale r...
+# > scenario "a leader paused past the election timeout serves no stale read on resume" {
 @planc.scenario(
     PLAN,
     "a leader paused past the election timeout serves no stale read on resume",
@@ -160,14 +187,17 @@ async def test_a_leader_paused_past_the_election_timeout_serves_no_stale(
     # > for round in [1, 2] {
     for round_ in await s.each([1, 2]):
         # > wait until count(leaders(store)) == 1 within 5s
-        await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+        await s.wait_until(
+            planc.count(planc.leaders(store)) == 1,
+            within=planc.quantity("5s"),
+        )
 
         # > let old = leader(store)
         old = await s.fetch("old", planc.leader(store))
 
         # > run busy for 9s {
         # facts: workload=busy
-        async with s.run(busy, seconds=9.0) as run:
+        async with s.run(busy, seconds=planc.quantity("9s")) as run:
             # > slow links of old by 15ms +/- 5ms
             # facts: fault=slow
             run.do(
@@ -180,20 +210,20 @@ async def test_a_leader_paused_past_the_election_timeout_serves_no_stale(
 
             # > at 1s pause old for 2s
             # facts: fault=pause
-            run.at(1.0, planc.pause(old, seconds=2.0))
+            run.at(planc.quantity("1s"), planc.pause(old, seconds=planc.quantity("2s")))
 
             # > at 1100ms partition old | others for 4s
             # facts: fault=partition
             run.at(
                 planc.quantity("1100ms"),
-                planc.partition(old, planc.others(), seconds=4.0),
+                planc.partition(old, planc.others(), seconds=planc.quantity("4s")),
             )
 
             # > at 6500ms pause leader(store) for 1s
             # facts: fault=pause
             run.at(
                 planc.quantity("6500ms"),
-                planc.pause(planc.leader(store), seconds=1.0),
+                planc.pause(planc.leader(store), seconds=planc.quantity("1s")),
             )
 
             # > always count(leaders(store) by term) <= 1

@@ -32,7 +32,7 @@ writers = planc.workload(
     on=store,
     client=raft.kv,
     clients=8,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.2,
         "write": 0.8,
@@ -41,7 +41,7 @@ writers = planc.workload(
 )
 
 
-# > scenario "an acknowledged write is readable on every node within 200 ...
+# > scenario "an acknowledged write is readable on every node within 200 ms" {
 @planc.scenario(
     PLAN,
     "an acknowledged write is readable on every node within 200 ms",
@@ -55,7 +55,10 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > call kv.write("first", "one") on leader(store)
     # facts: check
@@ -94,18 +97,21 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     await s.do(planc.restart(planc.leader(store)))
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > heal
     await s.do(planc.heal())
 
-    # > wait until count(leaders(store)) == 1 and count(followers(store)) == ...
+    # > wait until count(leaders(store)) == 1 and count(followers(store)) == 4 within 20s
     await s.wait_until(
         planc.both(
             planc.count(planc.leaders(store)) == 1,
             planc.count(planc.followers(store)) == 4,
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > call kv.write("third", "three") on leader(store)
@@ -155,17 +161,20 @@ async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
     s: planc.Scenario,
 ) -> None:
 
-    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
     # facts: check, expectation
     await s.never(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.negate(planc.same(planc.nodes_of(store)["status"]["digest"])),
         ),
     )
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > let cut_off = [leader(store), any 1 of followers(store)]
     cut_off = await s.fetch(
@@ -175,23 +184,29 @@ async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
 
     # > run writers for 12s {
     # facts: workload=writers
-    async with s.run(writers, seconds=12.0) as run:
+    async with s.run(writers, seconds=planc.quantity("12s")) as run:
         # > at 2s partition cut_off | others for 3s
         # facts: fault=partition
-        run.at(2.0, planc.partition(cut_off, planc.others(), seconds=3.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.partition(cut_off, planc.others(), seconds=planc.quantity("3s")),
+        )
 
         # > at 8s isolate any 1 of store for 2s
         # facts: fault=isolate
-        run.at(8.0, planc.isolate(planc.any_of(1, store), seconds=2.0))
+        run.at(
+            planc.quantity("8s"),
+            planc.isolate(planc.any_of(1, store), seconds=planc.quantity("2s")),
+        )
 
-    # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    # > eventually within 5s same(nodes(store).status.applied) and same(nodes(store).status.digest)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.same(planc.nodes_of(store)["status"]["digest"]),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > expect no acknowledged write is lost

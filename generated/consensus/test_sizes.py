@@ -35,7 +35,7 @@ registers = planc.workload(
     on=store,
     client=raft.kv,
     clients=16,
-    rate=150.0,
+    rate=planc.quantity("150/s"),
     mix={
         "read": 0.5,
         "write": 0.5,
@@ -45,7 +45,7 @@ registers = planc.workload(
 )
 
 
-# > scenario "{size} members, one of them slow, serve 100 operations a se...
+# > scenario "{size} members, one of them slow, serve 100 operations a second within 50 ms" for size in [3, 5, 7] {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -75,7 +75,10 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
     )
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > slow links of any 1 of followers(store) by 60ms
     # facts: fault=slow
@@ -88,19 +91,19 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
 
     # > run registers for 2s
     # facts: workload=registers
-    async with s.run(registers, seconds=2.0):
+    async with s.run(registers, seconds=planc.quantity("2s")):
         pass
 
     # > expect throughput > 100/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput() > 100.0)
+    await s.expect(planc.throughput() > planc.quantity("100/s"))
 
     # > expect p95 latency < 50ms
     # facts: expectation, measure=latency
     await s.expect(planc.latency("p95") < planc.quantity("50ms"))
 
 
-# > scenario "the largest cluster that responds within 50 ms has at least...
+# > scenario "the largest cluster that responds within 50 ms has at least two remote members" {
 @planc.scenario(
     PLAN,
     "the largest cluster that responds within 50 ms has at least two remote members",
@@ -128,7 +131,10 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
     await s.do(planc.start(planc.spares(store)))
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > for size in [5, 6, 7, 8, 9] find largest {
     # facts: find largest
@@ -148,17 +154,17 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
         # > wait until count(status(leader(store)).members) == size within 5s
         await s.wait_until(
             planc.count(planc.status_of(planc.leader(store))["members"]) == size,
-            within=5.0,
+            within=planc.quantity("5s"),
         )
 
         # > run registers for 2s
         # facts: workload=registers
-        async with s.run(registers, seconds=2.0):
+        async with s.run(registers, seconds=planc.quantity("2s")):
             pass
 
         # > expect throughput > 100/s
         # facts: expectation, measure=throughput
-        await s.expect(planc.throughput() > 100.0)
+        await s.expect(planc.throughput() > planc.quantity("100/s"))
 
         # > expect p95 latency < 50ms
         # facts: expectation, measure=latency

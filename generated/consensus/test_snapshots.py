@@ -33,7 +33,7 @@ registers = planc.workload(
     on=store,
     client=raft.kv,
     clients=8,
-    rate=50.0,
+    rate=planc.quantity("50/s"),
     mix={
         "read": 0.3,
         "write": 0.6,
@@ -48,7 +48,7 @@ patient = planc.workload(
     on=store,
     client=raft.forwarding_kv,
     clients=20,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.3,
         "write": 0.4,
@@ -58,7 +58,7 @@ patient = planc.workload(
 )
 
 
-# > scenario "the log is compacted under load, and a restart restores the...
+# > scenario "the log is compacted under load, and a restart restores the snapshot" {
 @planc.scenario(
     PLAN,
     "the log is compacted under load, and a restart restores the snapshot",
@@ -71,60 +71,68 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     s: planc.Scenario,
 ) -> None:
 
-    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
     # facts: check, expectation
     await s.never(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.negate(planc.same(planc.nodes_of(store)["status"]["digest"])),
         ),
     )
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 26s {
     # facts: workload=registers
-    async with s.run(registers, seconds=26.0) as run:
+    async with s.run(registers, seconds=planc.quantity("26s")) as run:
         # > at 4s restart leader(store)
         # facts: fault=restart
-        run.at(4.0, planc.restart(planc.leader(store)))
+        run.at(planc.quantity("4s"), planc.restart(planc.leader(store)))
 
         # > at 9s crash all of store for 1s
         # facts: fault=crash
-        run.at(9.0, planc.crash(planc.all_of(store), seconds=1.0))
+        run.at(
+            planc.quantity("9s"),
+            planc.crash(planc.all_of(store), seconds=planc.quantity("1s")),
+        )
 
         # > at 14s restart each of store every 1s
         # facts: fault=restart
-        run.at(14.0, planc.restart(planc.each(store), every=1.0))
+        run.at(
+            planc.quantity("14s"),
+            planc.restart(planc.each(store), every=planc.quantity("1s")),
+        )
 
         # > at 21s crash all of store for 1s
         # facts: fault=crash
-        run.at(21.0, planc.crash(planc.all_of(store), seconds=1.0))
+        run.at(
+            planc.quantity("21s"),
+            planc.crash(planc.all_of(store), seconds=planc.quantity("1s")),
+        )
 
-    # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    # > eventually within 5s same(nodes(store).status.applied) and same(nodes(store).status.digest)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.same(planc.nodes_of(store)["status"]["digest"]),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > expect min(nodes(store).status.snapshot_index) > 200
     # facts: check, expectation
-    await s.expect(
-        planc.min_(planc.status_of(planc.nodes_of(store))["snapshot_index"]) > 200,
-    )
+    await s.expect(planc.min_(planc.nodes_of(store)["status"]["snapshot_index"]) > 200)
 
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > expect n.status.last_index - n.status.snapshot_index <= 80
         # facts: check, expectation
-        await s.expect(
-            planc.status_of(n)["last_index"] - planc.status_of(n)["snapshot_index"] <= 80,
-        )  # fmt: skip
+        await s.expect(n["status"]["last_index"] - n["status"]["snapshot_index"] <= 80)
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -135,7 +143,7 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-# > scenario "the state survives a manual compaction and a restart of all...
+# > scenario "the state survives a manual compaction and a restart of all nodes" {
 @planc.scenario(
     PLAN,
     "the state survives a manual compaction and a restart of all nodes",
@@ -149,7 +157,10 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > call kv.write("colour", "green") on leader(store)
     # facts: check
@@ -171,14 +182,14 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
         # facts: check
         await s.call(raft.admin, "compact", on=n)
 
-    # > eventually within 1s leader(store).status.snapshot_index == leader(st...
+    # > eventually within 1s leader(store).status.snapshot_index == leader(store).status.last_index
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(
-            planc.leader(store),
-        )["snapshot_index"]
-        == planc.status_of(planc.leader(store))["last_index"],
-        within=1.0,
+        planc.leader(
+            store,
+        )["status"]["snapshot_index"]
+        == planc.leader(store)["status"]["last_index"],
+        within=planc.quantity("1s"),
     )
 
     # > crash all of store
@@ -190,11 +201,14 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     await s.do(planc.start(planc.all_of(store)))
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect len(leader(store).status.members) == 2
     # facts: check, expectation
-    await s.expect(planc.len_(planc.status_of(planc.leader(store))["members"]) == 2)
+    await s.expect(planc.len_(planc.leader(store)["status"]["members"]) == 2)
 
     # > let seen = call kv.read("colour") on leader(store)
     # facts: check
@@ -224,18 +238,18 @@ async def test_retried_requests_are_applied_once_even_across_snapshots(
     s: planc.Scenario,
 ) -> None:
 
-    # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
     # facts: check, expectation
     await s.never(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.negate(planc.same(planc.nodes_of(store)["status"]["digest"])),
         ),
     )
 
     # > run patient for 23s {
     # facts: workload=patient
-    async with s.run(patient, seconds=23.0) as run:
+    async with s.run(patient, seconds=planc.quantity("23s")) as run:
         # > repeat every 1500ms {
         run.do(
             planc.repeat_every(
@@ -252,18 +266,21 @@ async def test_retried_requests_are_applied_once_even_across_snapshots(
 
         # > at 5s restart each of store every 5s
         # facts: fault=restart
-        run.at(5.0, planc.restart(planc.each(store), every=5.0))
+        run.at(
+            planc.quantity("5s"),
+            planc.restart(planc.each(store), every=planc.quantity("5s")),
+        )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
-    # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    # > eventually within 5s same(nodes(store).status.applied) and same(nodes(store).status.digest)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
-            planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
+            planc.same(planc.nodes_of(store)["status"]["applied"]),
+            planc.same(planc.nodes_of(store)["status"]["digest"]),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )

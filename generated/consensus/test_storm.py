@@ -33,7 +33,7 @@ registers = planc.workload(
     on=store,
     client=raft.roaming_kv,
     clients=10,
-    rate=50.0,
+    rate=planc.quantity("50/s"),
     mix={
         "read": 0.6,
         "write": 0.3,
@@ -43,7 +43,7 @@ registers = planc.workload(
 )
 
 
-# > scenario "the history is linearizable under a random schedule of faul...
+# > scenario "the history is linearizable under a random schedule of faults" {
 @planc.scenario(
     PLAN,
     "the history is linearizable under a random schedule of faults",
@@ -58,7 +58,7 @@ async def test_the_history_is_linearizable_under_a_random_schedule_of(
 
     # > run registers for 30s {
     # facts: workload=registers
-    async with s.run(registers, seconds=30.0) as run:
+    async with s.run(registers, seconds=planc.quantity("30s")) as run:
         # > rolling_chaos(store)
         # facts: fault=crash, fault=drop, fault=isolate, fault=partition, fault=pause, fault=skew, fault=slow
         run.do(chaos.rolling_chaos(store))
@@ -69,7 +69,10 @@ async def test_the_history_is_linearizable_under_a_random_schedule_of(
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable

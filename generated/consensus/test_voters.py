@@ -25,13 +25,13 @@ trio = planc.cluster(
     "trio",
     planc.nodes(3, raft.raft_kv),
     set={
-        "election_timeout": 5.0,
+        "election_timeout": planc.quantity("5s"),
         "heartbeat": planc.quantity("200ms"),
     },
 )
 
 
-# > scenario "a voter that restarts during an election does not vote twic...
+# > scenario "a voter that restarts during an election does not vote twice" {
 @planc.scenario(
     PLAN,
     "a voter that restarts during an election does not vote twice",
@@ -49,7 +49,10 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     await s.always(planc.count(planc.leaders(trio), by="term") <= 1)
 
     # > wait until count(leaders(trio)) == 1 within 30s
-    await s.wait_until(planc.count(planc.leaders(trio)) == 1, within=30.0)
+    await s.wait_until(
+        planc.count(planc.leaders(trio)) == 1,
+        within=planc.quantity("30s"),
+    )
 
     # > let late = leader(trio)
     late = await s.fetch("late", planc.leader(trio))
@@ -61,7 +64,7 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     # > wait until count(leaders(trio)) == 1 and leader(trio) != late within 60s
     await s.wait_until(
         planc.both(planc.count(planc.leaders(trio)) == 1, planc.leader(trio) != late),
-        within=60.0,
+        within=planc.quantity("60s"),
     )
 
     # > let early = leader(trio)
@@ -74,17 +77,17 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     # facts: fault=resume
     await s.do(planc.resume(late))
 
-    # > wait until late.status.applied == early.status.applied and same(nodes...
+    # > wait until late.status.applied == early.status.applied and same(nodes(trio).status.term) within 10s
     await s.wait_until(
         planc.both(
-            planc.status_of(late)["applied"] == planc.status_of(early)["applied"],
-            planc.same(planc.status_of(planc.nodes_of(trio))["term"]),
+            late["status"]["applied"] == early["status"]["applied"],
+            planc.same(planc.nodes_of(trio)["status"]["term"]),
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > let term = early.status.term
-    term = await s.fetch("term", planc.status_of(early)["term"])
+    term = await s.fetch("term", early["status"]["term"])
 
     # > partition early | late
     # facts: fault=partition
@@ -98,13 +101,13 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     # facts: fault=cut
     await s.do(planc.cut(early))
 
-    # > let unanswered = http PUT "{url(early, http)}/kv/colour" json { value...
+    # > let unanswered = http PUT "{url(early, http)}/kv/colour" json { value: "red" } timeout 3s
     # facts: check
     unanswered = await s.http(
         "PUT",
         planc.text(planc.url(early, "http"), "/kv/colour"),
         json={"value": "red"},
-        timeout=3.0,
+        timeout=planc.quantity("3s"),
         may_fail=True,
     )
 
@@ -117,7 +120,7 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     await s.do(planc.partition_one_way(voter, late))
 
     # > wait until late.role == "candidate" within 30s
-    await s.wait_until(late["role"] == "candidate", within=30.0)
+    await s.wait_until(late["role"] == "candidate", within=planc.quantity("30s"))
 
     # > partition late | voter
     # facts: fault=partition
@@ -128,10 +131,13 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
 
     # > slow links early -> voter by 1s
     # facts: fault=slow
-    await s.do(planc.slow(planc.links_to(early, voter), 1.0))
+    await s.do(planc.slow(planc.links_to(early, voter), planc.quantity("1s")))
 
     # > wait until voter.status.term == term + 1 within 60s
-    await s.wait_until(planc.status_of(voter)["term"] == term + 1, within=60.0)
+    await s.wait_until(
+        voter["status"]["term"] == term + 1,
+        within=planc.quantity("60s"),
+    )
 
     # > partition early | voter
     # facts: fault=partition
@@ -144,13 +150,10 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     # facts: fault=partition_one_way
     await s.do(planc.partition_one_way(late, voter))
 
-    # > wait until late.status.term == term + 1 or early.role == "follower" w...
+    # > wait until late.status.term == term + 1 or early.role == "follower" within 60s
     await s.wait_until(
-        planc.either(
-            planc.status_of(late)["term"] == term + 1,
-            early["role"] == "follower",
-        ),
-        within=60.0,
+        planc.either(late["status"]["term"] == term + 1, early["role"] == "follower"),
+        within=planc.quantity("60s"),
     )
 
     # > crash voter
@@ -165,11 +168,14 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     await s.do(planc.heal(late))
 
     # > wait 6s
-    await s.wait(6.0)
+    await s.wait(planc.quantity("6s"))
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 60s count(leaders(trio)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(trio)) == 1, within=60.0)
+    await s.eventually(
+        planc.count(planc.leaders(trio)) == 1,
+        within=planc.quantity("60s"),
+    )

@@ -31,7 +31,7 @@ traffic = planc.workload(
     on=store,
     client=counter.numbers,
     clients=4,
-    rate=100.0,
+    rate=planc.quantity("100/s"),
     mix={
         "read": 0.6,
         "write": 0.4,
@@ -51,7 +51,7 @@ async def test_reads_see_the_latest_write(s: planc.Scenario) -> None:
 
     # > run traffic for 2s
     # facts: workload=traffic
-    async with s.run(traffic, seconds=2.0):
+    async with s.run(traffic, seconds=planc.quantity("2s")):
         pass
 
     # > expect history is linearizable
@@ -71,11 +71,11 @@ async def test_a_crash_loses_no_acknowledged_write(s: planc.Scenario) -> None:
 
     # > run traffic for 3s {
     # facts: workload=traffic
-    async with s.run(traffic, seconds=3.0) as run:
+    async with s.run(traffic, seconds=planc.quantity("3s")) as run:
         # > at 1s crash n1 for 500ms
         # facts: fault=crash
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.crash(planc.node(store, "n1"), seconds=planc.quantity("500ms")),
         )
 

@@ -60,18 +60,27 @@ registers = planc.workload(
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 8s {
     # facts: workload=registers
-    async with s.run(registers, seconds=8.0) as run:
+    async with s.run(registers, seconds=planc.quantity("8s")) as run:
         # > at 2s crash leader(store) for 3s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.leader(store), seconds=3.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("3s")),
+        )
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -83,7 +92,7 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 
     # > expect recovery after each fault < 4s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 4.0)
+    await s.expect(planc.recovery() < planc.quantity("4s"))
 
 
 # > scenario "members are restarted one after the other" {
@@ -99,18 +108,27 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 async def test_members_are_restarted_one_after_the_other(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 10s {
     # facts: workload=registers
-    async with s.run(registers, seconds=10.0) as run:
+    async with s.run(registers, seconds=planc.quantity("10s")) as run:
         # > at 1s restart each of store every 3s
         # facts: fault=restart
-        run.at(1.0, planc.restart(planc.each(store), every=3.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.restart(planc.each(store), every=planc.quantity("3s")),
+        )
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -140,30 +158,37 @@ async def test_the_leader_is_paused_past_the_election_timeout(
 ) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > let term = max(nodes(store).status.raftTerm)
     term = await s.fetch(
         "term",
-        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
+        planc.max_(planc.nodes_of(store)["status"]["raftTerm"]),
     )
 
     # > run registers for 8s {
     # facts: workload=registers
-    async with s.run(registers, seconds=8.0) as run:
+    async with s.run(registers, seconds=planc.quantity("8s")) as run:
         # > at 2s pause leader(store) for 2s
         # facts: fault=pause
-        run.at(2.0, planc.pause(planc.leader(store), seconds=2.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.pause(planc.leader(store), seconds=planc.quantity("2s")),
+        )
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect max(nodes(store).status.raftTerm) != term
     # facts: check, expectation
-    await s.expect(
-        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) != term,
-    )
+    await s.expect(planc.max_(planc.nodes_of(store)["status"]["raftTerm"]) != term)
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable

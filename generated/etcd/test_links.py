@@ -60,25 +60,31 @@ registers = planc.workload(
 async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 10s {
     # facts: workload=registers
-    async with s.run(registers, seconds=10.0) as run:
+    async with s.run(registers, seconds=planc.quantity("10s")) as run:
         # > at 1s slow links of all of store by 20ms for 8s
         # facts: fault=slow
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.slow(
                 planc.links_of(planc.all_of(store)),
                 planc.quantity("20ms"),
-                seconds=8.0,
+                seconds=planc.quantity("8s"),
             ),
         )
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -106,25 +112,31 @@ async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
 async def test_one_packet_in_twenty_is_lost(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 10s {
     # facts: workload=registers
-    async with s.run(registers, seconds=10.0) as run:
+    async with s.run(registers, seconds=planc.quantity("10s")) as run:
         # > at 1s drop 5% on links of all of store for 8s
         # facts: fault=drop
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.drop(
                 planc.links_of(planc.all_of(store)),
                 planc.quantity("5%"),
-                seconds=8.0,
+                seconds=planc.quantity("8s"),
             ),
         )
 
     # > eventually within 10s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable

@@ -60,14 +60,24 @@ registers = planc.workload(
 async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 7s {
     # facts: workload=registers
-    async with s.run(registers, seconds=7.0) as run:
+    async with s.run(registers, seconds=planc.quantity("7s")) as run:
         # > at 2s skew leader(store) by 1h for 3s
         # facts: fault=skew
-        run.at(2.0, planc.skew(planc.leader(store), planc.quantity("1h"), seconds=3.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.skew(
+                planc.leader(store),
+                planc.quantity("1h"),
+                seconds=planc.quantity("3s"),
+            ),
+        )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -94,14 +104,24 @@ async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
 async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 8s {
     # facts: workload=registers
-    async with s.run(registers, seconds=8.0) as run:
+    async with s.run(registers, seconds=planc.quantity("8s")) as run:
         # > at 2s slow disk of store by 100ms for 3s
         # facts: fault=slow_disk
-        run.at(2.0, planc.slow_disk(store, planc.quantity("100ms"), seconds=3.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.slow_disk(
+                store,
+                planc.quantity("100ms"),
+                seconds=planc.quantity("3s"),
+            ),
+        )
 
     # > expect p50 latency of write during faults >= 100ms
     # facts: expectation, measure=latency
@@ -149,25 +169,34 @@ async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
 ) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > let bad = leader(store)
     bad = await s.fetch("bad", planc.leader(store))
 
     # > run registers for 9s {
     # facts: workload=registers
-    async with s.run(registers, seconds=9.0) as run:
+    async with s.run(registers, seconds=planc.quantity("9s")) as run:
         # > at 2s fail fsync of bad for 2s
         # facts: fault=fail_fsync
-        run.at(2.0, planc.fail_fsync(bad, seconds=2.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.fail_fsync(bad, seconds=planc.quantity("2s")),
+        )
 
         # > at 5s start bad
         # facts: fault=start
-        run.at(5.0, planc.start(bad))
+        run.at(planc.quantity("5s"), planc.start(bad))
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -178,7 +207,7 @@ async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-# > scenario "a leader without free file descriptors still serves existin...
+# > scenario "a leader without free file descriptors still serves existing connections" {
 @planc.scenario(
     PLAN,
     "a leader without free file descriptors still serves existing connections",
@@ -193,18 +222,27 @@ async def test_a_leader_without_free_file_descriptors_still_serves(
 ) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 6s {
     # facts: workload=registers
-    async with s.run(registers, seconds=6.0) as run:
+    async with s.run(registers, seconds=planc.quantity("6s")) as run:
         # > at 2s exhaust files of leader(store) for 2s
         # facts: fault=exhaust_files
-        run.at(2.0, planc.exhaust_files(planc.leader(store), seconds=2.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.exhaust_files(planc.leader(store), seconds=planc.quantity("2s")),
+        )
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable

@@ -59,20 +59,26 @@ registers = planc.workload(
 async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 8s {
     # facts: workload=registers
-    async with s.run(registers, seconds=8.0) as run:
+    async with s.run(registers, seconds=planc.quantity("8s")) as run:
         # > at 2s crash leader(store) for 2s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.leader(store), seconds=2.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("2s")),
+        )
 
     # > expect availability over time >= 40%
     # facts: expectation, measure=availability over time
     await s.expect(planc.availability_over_time() >= planc.quantity("40%"))
 
-    # > expect rate of metric "etcd_server_proposals_applied_total" of store ...
+    # > expect rate of metric "etcd_server_proposals_applied_total" of store before faults > 1/s
     # facts: expectation, measure=metric
     await s.expect(
         planc.of_metric(
@@ -81,10 +87,10 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
             store,
             window=planc.before_faults(),
         )
-        > 1.0,
+        > planc.quantity("1/s"),
     )
 
-    # > expect increase of metric "etcd_server_proposals_committed_total" of ...
+    # > expect increase of metric "etcd_server_proposals_committed_total" of store > 10
     # facts: expectation, measure=metric
     await s.expect(
         planc.of_metric(
@@ -95,7 +101,7 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
         > 10,
     )
 
-    # > expect increase of metric "etcd_server_leader_changes_seen_total" of ...
+    # > expect increase of metric "etcd_server_leader_changes_seen_total" of store <= 20
     # facts: expectation, measure=metric
     await s.expect(
         planc.of_metric(
@@ -106,7 +112,7 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
         <= 20,
     )
 
-    # > expect increase of metric "grpc_server_handled_total" with { grpc_cod...
+    # > expect increase of metric "grpc_server_handled_total" with { grpc_code: "Internal" } of store == 0
     # facts: expectation, measure=metric
     await s.expect(
         planc.of_metric(

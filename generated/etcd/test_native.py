@@ -49,7 +49,7 @@ native = planc.client(
             ),
             returns=planc.or_none(planc.var("message")["kvs"][0]["value"]),
         ),
-        # > write(k, v) grpc KV.Put { key: k, value: v } returns message.header.r...
+        # > write(k, v) grpc KV.Put { key: k, value: v } returns message.header.revision
         planc.operation(
             "write",
             ["k", "v"],
@@ -114,7 +114,7 @@ native = planc.client(
             fails_when=planc.negate(planc.var("message")["succeeded"]),
         ),
     ],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
     route="any",
 )
 
@@ -124,7 +124,7 @@ member = planc.client(
     over="grpc",
     port="client",
     operations=[
-        # > local(k) grpc KV.Range { key: k, serializable: true } returns message...
+        # > local(k) grpc KV.Range { key: k, serializable: true } returns message.kvs[0].value or none
         planc.operation(
             "local",
             ["k"],
@@ -137,7 +137,7 @@ member = planc.client(
             ),
             returns=planc.or_none(planc.var("message")["kvs"][0]["value"]),
         ),
-        # > past(k, revision) grpc KV.Range { key: k, revision: revision } return...
+        # > past(k, revision) grpc KV.Range { key: k, revision: revision } returns message.kvs[0].value
         planc.operation(
             "past",
             ["k", "revision"],
@@ -152,7 +152,7 @@ member = planc.client(
             ),
             returns=planc.var("message")["kvs"][0]["value"],
         ),
-        # > since(k, revision) grpc Watch.Watch { create_request: { key: k, start...
+        # > since(k, revision) grpc Watch.Watch { create_request: { key: k, start_revision: revision } } until count(message.events) > 0 returns message.events.kv.value
         planc.operation(
             "since",
             ["k", "revision"],
@@ -175,7 +175,7 @@ member = planc.client(
             ),
             returns=planc.var("message")["events"]["kv"]["value"],
         ),
-        # > follow(k) grpc Watch.Watch { create_request: { key: k, start_revision...
+        # > follow(k) grpc Watch.Watch { create_request: { key: k, start_revision: resume } } returns message.events.kv.value resume message.events[-1].kv.mod_revision + 1 from 1
         planc.operation(
             "follow",
             ["k"],
@@ -222,7 +222,7 @@ watched = planc.workload(
     "watched",
     on=store,
     client=native,
-    rate=20.0,
+    rate=planc.quantity("20/s"),
     mix={"write": 1.0},
     keys=planc.keys(2, "uniform"),
     subscribers=[planc.subscribers(3, member, "follow")],
@@ -243,14 +243,17 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
 ) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > wait until call native.write("colour", "red") on n1 within 10s
     await s.wait_until(
         planc.succeeds(
             planc.do_call(native, "write", "colour", "red", on=planc.node(store, "n1")),
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > let first = call kv.read("colour") on n2
@@ -280,7 +283,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     # facts: check, expectation
     await s.expect(first == "red")
 
-    # > expect call member.past("colour", revision) on n3 has message.kvs[0]....
+    # > expect call member.past("colour", revision) on n3 has message.kvs[0].value == "grün"
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -295,7 +298,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
         ),
     )
 
-    # > expect call member.since("colour", revision) on n3 has message.events...
+    # > expect call member.since("colour", revision) on n3 has message.events.kv.value == ["grün"]
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -310,7 +313,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
         ),
     )
 
-    # > expect call member.past("colour", revision + 1000) on n3 has code == ...
+    # > expect call member.past("colour", revision + 1000) on n3 has code == "OUT_OF_RANGE"
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -326,7 +329,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     )
 
 
-# > scenario "a member without its peer port still serves clients, but on...
+# > scenario "a member without its peer port still serves clients, but only its old data" {
 @planc.scenario(
     PLAN,
     "a member without its peer port still serves clients, but only its old data",
@@ -344,7 +347,7 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
         planc.succeeds(
             planc.do_call(native, "write", "colour", "red", on=planc.node(store, "n1")),
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > isolate n1 on port peer
@@ -362,10 +365,10 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
                 on=planc.node(store, "n2"),
             ),
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
-    # > expect call member.local("colour") on n1 has message.kvs[0].value == ...
+    # > expect call member.local("colour") on n1 has message.kvs[0].value == "red"
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -377,14 +380,14 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     # > heal
     await s.do(planc.heal())
 
-    # > eventually within 20s call member.local("colour") on n1 has message.k...
+    # > eventually within 20s call member.local("colour") on n1 has message.kvs[0].value == "green"
     # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(member, "local", "colour", on=planc.node(store, "n1")),
             planc.var("message")["kvs"][0]["value"] == "green",
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
 
@@ -401,21 +404,24 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
 async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 9s {
     # facts: workload=registers
-    async with s.run(registers, seconds=9.0) as run:
+    async with s.run(registers, seconds=planc.quantity("9s")) as run:
         # > at 1s slow links of all of store by 10ms on port peer for 1s
         # facts: on port, fault=slow
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.on_port(
                 "peer",
                 planc.slow(
                     planc.links_of(planc.all_of(store)),
                     planc.quantity("10ms"),
-                    seconds=1.0,
+                    seconds=planc.quantity("1s"),
                 ),
             ),
         )
@@ -423,8 +429,11 @@ async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> N
         # > at 3s isolate leader(store) on port peer for 3s
         # facts: on port, fault=isolate
         run.at(
-            3.0,
-            planc.on_port("peer", planc.isolate(planc.leader(store), seconds=3.0)),
+            planc.quantity("3s"),
+            planc.on_port(
+                "peer",
+                planc.isolate(planc.leader(store), seconds=planc.quantity("3s")),
+            ),
         )
 
     # > expect history is linearizable
@@ -450,22 +459,31 @@ async def test_watches_deliver_every_write_in_order_while_members_fail(
 ) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run watched for 9s {
     # facts: workload=watched
-    async with s.run(watched, seconds=9.0) as run:
+    async with s.run(watched, seconds=planc.quantity("9s")) as run:
         # > at 1s crash leader(store) for 2s
         # facts: fault=crash
-        run.at(1.0, planc.crash(planc.leader(store), seconds=2.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("2s")),
+        )
 
         # > at 5s isolate any 1 of followers(store) on port peer for 2s
         # facts: on port, fault=isolate
         run.at(
-            5.0,
+            planc.quantity("5s"),
             planc.on_port(
                 "peer",
-                planc.isolate(planc.any_of(1, planc.followers(store)), seconds=2.0),
+                planc.isolate(
+                    planc.any_of(1, planc.followers(store)),
+                    seconds=planc.quantity("2s"),
+                ),
             ),
         )
 

@@ -74,30 +74,41 @@ hearsay = planc.workload(
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > let term = max(nodes(store).status.raftTerm)
     term = await s.fetch(
         "term",
-        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
+        planc.max_(planc.nodes_of(store)["status"]["raftTerm"]),
     )
 
     # > run registers for 12s {
     # facts: workload=registers
-    async with s.run(registers, seconds=12.0) as run:
+    async with s.run(registers, seconds=planc.quantity("12s")) as run:
         # > at 2s partition leader(store) | others for 4s
         # facts: fault=partition
-        run.at(2.0, planc.partition(planc.leader(store), planc.others(), seconds=4.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.partition(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("4s"),
+            ),
+        )
 
     # > eventually within 10s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > expect max(nodes(store).status.raftTerm) > term
     # facts: check, expectation
-    await s.expect(
-        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
-    )
+    await s.expect(planc.max_(planc.nodes_of(store)["status"]["raftTerm"]) > term)
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -108,7 +119,7 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-# > scenario "the leader can receive from its followers but cannot send t...
+# > scenario "the leader can receive from its followers but cannot send to them" {
 @planc.scenario(
     PLAN,
     "the leader can receive from its followers but cannot send to them",
@@ -123,33 +134,41 @@ async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
 ) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > let term = max(nodes(store).status.raftTerm)
     term = await s.fetch(
         "term",
-        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
+        planc.max_(planc.nodes_of(store)["status"]["raftTerm"]),
     )
 
     # > run registers for 12s {
     # facts: workload=registers
-    async with s.run(registers, seconds=12.0) as run:
+    async with s.run(registers, seconds=planc.quantity("12s")) as run:
         # > at 2s partition leader(store) -> others for 4s
         # facts: fault=partition_one_way
         run.at(
-            2.0,
-            planc.partition_one_way(planc.leader(store), planc.others(), seconds=4.0),
+            planc.quantity("2s"),
+            planc.partition_one_way(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("4s"),
+            ),
         )
 
     # > eventually within 10s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > expect max(nodes(store).status.raftTerm) > term
     # facts: check, expectation
-    await s.expect(
-        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
-    )
+    await s.expect(planc.max_(planc.nodes_of(store)["status"]["raftTerm"]) > term)
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -175,18 +194,27 @@ async def test_two_members_are_connected_only_through_the_third(
 ) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 10s {
     # facts: workload=registers
-    async with s.run(registers, seconds=10.0) as run:
+    async with s.run(registers, seconds=planc.quantity("10s")) as run:
         # > at 2s bridge through n3 for 4s
         # facts: fault=bridge
-        run.at(2.0, planc.bridge(planc.node(store, "n3"), seconds=4.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.bridge(planc.node(store, "n3"), seconds=planc.quantity("4s")),
+        )
 
     # > eventually within 10s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -201,7 +229,7 @@ async def test_two_members_are_connected_only_through_the_third(
     await s.expect(planc.availability() >= planc.quantity("30%"))
 
 
-# > scenario "an isolated member serves stale reads, and the checker dete...
+# > scenario "an isolated member serves stale reads, and the checker detects them" {
 @planc.scenario(
     PLAN,
     "an isolated member serves stale reads, and the checker detects them",
@@ -215,25 +243,31 @@ async def test_an_isolated_member_serves_stale_reads_and_the_checker(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run hearsay for 9s {
     # facts: workload=hearsay
-    async with s.run(hearsay, seconds=9.0) as run:
+    async with s.run(hearsay, seconds=planc.quantity("9s")) as run:
         # > at 2s partition any 1 of followers(store) | others for 4s
         # facts: fault=partition
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
                 planc.others(),
-                seconds=4.0,
+                seconds=planc.quantity("4s"),
             ),
         )
 
     # > eventually within 10s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > expect history is not linearizable
     # facts: check, expectation, history, property=linearizable

@@ -59,11 +59,14 @@ registers = planc.workload(
 async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 3s
     # facts: workload=registers
-    async with s.run(registers, seconds=3.0):
+    async with s.run(registers, seconds=planc.quantity("3s")):
         pass
 
     # > lose unsynced writes of all of store
@@ -75,11 +78,14 @@ async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
     await s.do(planc.start(planc.all_of(store)))
 
     # > wait until count(leaders(store)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run registers for 2s
     # facts: workload=registers
-    async with s.run(registers, seconds=2.0):
+    async with s.run(registers, seconds=planc.quantity("2s")):
         pass
 
     # > expect history is linearizable
@@ -104,17 +110,20 @@ async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
 async def test_the_leader_s_disk_is_full(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > let bad = leader(store)
     bad = await s.fetch("bad", planc.leader(store))
 
     # > run registers for 8s {
     # facts: workload=registers
-    async with s.run(registers, seconds=8.0) as run:
+    async with s.run(registers, seconds=planc.quantity("8s")) as run:
         # > at 2s fill disk of bad for 3s
         # facts: fault=fill_disk
-        run.at(2.0, planc.fill_disk(bad, seconds=3.0))
+        run.at(planc.quantity("2s"), planc.fill_disk(bad, seconds=planc.quantity("3s")))
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable

@@ -74,20 +74,26 @@ async def test_writes_are_refused_until_an_operator_frees_space(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run bulk for 3s
     # facts: workload=bulk
-    async with s.run(bulk, seconds=3.0):
+    async with s.run(bulk, seconds=planc.quantity("3s")):
         pass
 
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > eventually within 2s len(n.status.errors) > 0
         # facts: check, expectation
-        await s.eventually(planc.len_(planc.status_of(n)["errors"]) > 0, within=2.0)
+        await s.eventually(
+            planc.len_(n["status"]["errors"]) > 0,
+            within=planc.quantity("2s"),
+        )
 
-    # > let refused = http POST "{url(n1, client)}/v3/kv/put" json { key: bas...
+    # > let refused = http POST "{url(n1, client)}/v3/kv/put" json { key: base64("k"), value: base64("v") }
     # facts: check
     refused = await s.http(
         "POST",
@@ -134,7 +140,7 @@ async def test_writes_are_refused_until_an_operator_frees_space(
         await s.call(
             etcd.admin,
             "disarm",
-            planc.status_of(n)["member"],
+            n["status"]["member"],
             on=planc.node(store, "n1"),
         )
 
@@ -142,11 +148,14 @@ async def test_writes_are_refused_until_an_operator_frees_space(
     for n in await s.each(planc.nodes_of(store)):
         # > eventually within 2s len(n.status.errors) == 0
         # facts: check, expectation
-        await s.eventually(planc.len_(planc.status_of(n)["errors"]) == 0, within=2.0)
+        await s.eventually(
+            planc.len_(n["status"]["errors"]) == 0,
+            within=planc.quantity("2s"),
+        )
 
     # > run registers for 2s
     # facts: workload=registers
-    async with s.run(registers, seconds=2.0):
+    async with s.run(registers, seconds=planc.quantity("2s")):
         pass
 
     # > expect availability of read >= 99%

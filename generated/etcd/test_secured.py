@@ -43,7 +43,7 @@ registers = planc.workload(
 )
 
 
-# > scenario "the leader is killed, and only authenticated clients are se...
+# > scenario "the leader is killed, and only authenticated clients are served" {
 @planc.scenario(
     PLAN,
     "the leader is killed, and only authenticated clients are served",
@@ -58,7 +58,10 @@ async def test_the_leader_is_killed_and_only_authenticated_clients_are(
 ) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("10s"),
+    )
 
     # > for name in ["root", "alice"] {
     for name in await s.each(["root", "alice"]):
@@ -84,10 +87,13 @@ async def test_the_leader_is_killed_and_only_authenticated_clients_are(
 
     # > run registers for 4s {
     # facts: workload=registers
-    async with s.run(registers, seconds=4.0) as run:
+    async with s.run(registers, seconds=planc.quantity("4s")) as run:
         # > at 1s crash leader(store) for 1s
         # facts: fault=crash
-        run.at(1.0, planc.crash(planc.leader(store), seconds=1.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("1s")),
+        )
 
     # > for asked in nodes(store) {
     for asked in await s.each(planc.nodes_of(store)):

@@ -35,7 +35,7 @@ registers = planc.workload(
     on=store,
     client=etcd.kv,
     clients=16,
-    rate=200.0,
+    rate=planc.quantity("200/s"),
     mix={
         "read": 0.1,
         "write": 0.9,
@@ -45,7 +45,7 @@ registers = planc.workload(
 )
 
 
-# > scenario "{size} members serve 100 operations a second within 50 ms" ...
+# > scenario "{size} members serve 100 operations a second within 50 ms" for size in [3, 5, 7] {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -73,7 +73,10 @@ async def test_members_serve_100_operations_a_second_within_50_ms(
     )
 
     # > wait until count(leaders(store)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > slow disk of store by 3ms
     # facts: fault=slow_disk
@@ -81,19 +84,19 @@ async def test_members_serve_100_operations_a_second_within_50_ms(
 
     # > run registers for 4s
     # facts: workload=registers
-    async with s.run(registers, seconds=4.0):
+    async with s.run(registers, seconds=planc.quantity("4s")):
         pass
 
     # > expect throughput > 100/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput() > 100.0)
+    await s.expect(planc.throughput() > planc.quantity("100/s"))
 
     # > expect p95 latency < 50ms
     # facts: expectation, measure=latency
     await s.expect(planc.latency("p95") < planc.quantity("50ms"))
 
 
-# > scenario "the largest cluster that responds within 50 ms has at least...
+# > scenario "the largest cluster that responds within 50 ms has at least one remote member" {
 @planc.scenario(
     PLAN,
     "the largest cluster that responds within 50 ms has at least one remote member",
@@ -108,7 +111,10 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > slow disk of zone home of store by 3ms
     # facts: fault=slow_disk
@@ -132,12 +138,12 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
                 await s.do(planc.start(n))
 
                 # > wait until ready(n) within 15s
-                await s.wait_until(planc.is_ready(n), within=15.0)
+                await s.wait_until(planc.is_ready(n), within=planc.quantity("15s"))
 
             # > when n.index > size and n.running {
             if await s.when(planc.both(n["index"] > size, n["running"])):
                 # > let leaving = n.status.member
-                leaving = await s.fetch("leaving", planc.status_of(n)["member"])
+                leaving = await s.fetch("leaving", n["status"]["member"])
 
                 # > crash n
                 # facts: fault=crash
@@ -152,23 +158,23 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
                     on=planc.leader(store),
                 )
 
-        # > wait until call membership.size() on leader(store) has value == size ...
+        # > wait until call membership.size() on leader(store) has value == size within 5s
         await s.wait_until(
             planc.answers(
                 planc.do_call(growing_etcd.membership, "size", on=planc.leader(store)),
                 planc.var("value") == size,
             ),
-            within=5.0,
+            within=planc.quantity("5s"),
         )
 
         # > run registers for 3s
         # facts: workload=registers
-        async with s.run(registers, seconds=3.0):
+        async with s.run(registers, seconds=planc.quantity("3s")):
             pass
 
         # > expect throughput > 100/s
         # facts: expectation, measure=throughput
-        await s.expect(planc.throughput() > 100.0)
+        await s.expect(planc.throughput() > planc.quantity("100/s"))
 
         # > expect p95 latency < 50ms
         # facts: expectation, measure=latency

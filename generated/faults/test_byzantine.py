@@ -37,16 +37,16 @@ def one_is_dishonest(who: planc.Expr) -> planc.Action:
         planc.pick(
             1,
             # > weight 1 make who lie for 2s
-            planc.weight(1, planc.lie(who, seconds=2.0)),
+            planc.weight(1, planc.lie(who, seconds=planc.quantity("2s"))),
             # > weight 1 make who equivocate for 2s
-            planc.weight(1, planc.equivocate(who, seconds=2.0)),
+            planc.weight(1, planc.equivocate(who, seconds=planc.quantity("2s"))),
             # > weight 1 make who replay for 2s
-            planc.weight(1, planc.replay(who, seconds=2.0)),
+            planc.weight(1, planc.replay(who, seconds=planc.quantity("2s"))),
         ),
     )
 
 
-# > scenario "a juror that lies, equivocates or replays messages is outvo...
+# > scenario "a juror that lies, equivocates or replays messages is outvoted" {
 @planc.scenario(
     PLAN,
     "a juror that lies, equivocates or replays messages is outvoted",
@@ -77,7 +77,7 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
 
     # > expect jury.west2.status.dishonest == ["lie"]
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(jury, "west2"))["dishonest"] == ["lie"])
+    await s.expect(planc.node(jury, "west2")["status"]["dishonest"] == ["lie"])
 
     # > heal jury.west2
     await s.do(planc.heal(planc.node(jury, "west2")))
@@ -124,7 +124,10 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
 
     # > eventually within 2s role(jury.west2) == "honest"
     # facts: check, expectation
-    await s.eventually(planc.role(planc.node(jury, "west2")) == "honest", within=2.0)
+    await s.eventually(
+        planc.role(planc.node(jury, "west2")) == "honest",
+        within=planc.quantity("2s"),
+    )
 
 
 # > scenario "a silent juror does not block the decision" {
@@ -158,7 +161,9 @@ async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> 
 
     # > corrupt messages of jury.west1 for 1s
     # facts: fault=corrupt_messages
-    await s.do(planc.corrupt_messages(planc.node(jury, "west1"), seconds=1.0))
+    await s.do(
+        planc.corrupt_messages(planc.node(jury, "west1"), seconds=planc.quantity("1s")),
+    )
 
     # > isolate zone west of jury
     # facts: fault=isolate

@@ -25,7 +25,7 @@ raft = planc.library("../consensus/systems/raft.py")
 directory = planc.library("systems/directory.py")
 
 # > let soon = 5s
-soon = planc.let("soon", 5.0)
+soon = planc.let("soon", planc.quantity("5s"))
 
 # > cluster store {
 store = planc.cluster(
@@ -47,15 +47,15 @@ registers = planc.workload(
     on=store,
     client=raft.kv,
     clients=8,
-    rate=50.0,
+    rate=planc.quantity("50/s"),
     mix={
         "read": 0.5,
         "write": 0.4,
         "cas": 0.1,
     },
     keys=planc.keys(10, "zipf", 1.1),
-    values=planc.sized(10, planc.quantity("1KiB")),
-    timeout=2.0,
+    values=planc.sized(planc.quantity("10B"), planc.quantity("1KiB")),
+    timeout=planc.quantity("2s"),
 )
 
 # > cluster desks {
@@ -75,44 +75,59 @@ desks = planc.cluster(
 async def test_node_faults(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within soon
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 20s {
     # facts: workload=registers
-    async with s.run(registers, seconds=20.0) as run:
+    async with s.run(registers, seconds=planc.quantity("20s")) as run:
         # > at 1s crash any 1 of store for 1s
         # facts: fault=crash
-        run.at(1.0, planc.crash(planc.any_of(1, store), seconds=1.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.crash(planc.any_of(1, store), seconds=planc.quantity("1s")),
+        )
 
         # > at 3s stop n2 for 1s
         # facts: fault=stop
-        run.at(3.0, planc.stop(planc.node(store, "n2"), seconds=1.0))
+        run.at(
+            planc.quantity("3s"),
+            planc.stop(planc.node(store, "n2"), seconds=planc.quantity("1s")),
+        )
 
         # > at 5s restart n3
         # facts: fault=restart
-        run.at(5.0, planc.restart(planc.node(store, "n3")))
+        run.at(planc.quantity("5s"), planc.restart(planc.node(store, "n3")))
 
         # > at 7s pause any 1 of followers(store) for 1s
         # facts: fault=pause
-        run.at(7.0, planc.pause(planc.any_of(1, planc.followers(store)), seconds=1.0))
+        run.at(
+            planc.quantity("7s"),
+            planc.pause(
+                planc.any_of(1, planc.followers(store)),
+                seconds=planc.quantity("1s"),
+            ),
+        )
 
         # > at 9s crash n1, n2
         # facts: fault=crash
         run.at(
-            9.0,
+            planc.quantity("9s"),
             planc.crash(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
         )
 
         # > at 11s start n1, n2
         # facts: fault=start
         run.at(
-            11.0,
+            planc.quantity("11s"),
             planc.start(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
         )
 
         # > at 12s {
         run.at(
-            12.0,
+            planc.quantity("12s"),
             # > pause n4
             # facts: fault=pause
             planc.pause(planc.node(store, "n4")),
@@ -120,11 +135,14 @@ async def test_node_faults(s: planc.Scenario) -> None:
 
         # > at 13s resume n4
         # facts: fault=resume
-        run.at(13.0, planc.resume(planc.node(store, "n4")))
+        run.at(planc.quantity("13s"), planc.resume(planc.node(store, "n4")))
 
         # > at 14s restart each of store every 1s
         # facts: fault=restart
-        run.at(14.0, planc.restart(planc.each(store), every=1.0))
+        run.at(
+            planc.quantity("14s"),
+            planc.restart(planc.each(store), every=planc.quantity("1s")),
+        )
 
     # > expect count(running(store)) == 5
     # facts: check, expectation
@@ -132,7 +150,10 @@ async def test_node_faults(s: planc.Scenario) -> None:
 
     # > eventually within soon count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -149,136 +170,156 @@ async def test_node_faults(s: planc.Scenario) -> None:
 async def test_network_faults(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within soon
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 34s {
     # facts: workload=registers
-    async with s.run(registers, seconds=34.0) as run:
+    async with s.run(registers, seconds=planc.quantity("34s")) as run:
         # > at 1s partition minority(store) | majority(store) for 1s
         # facts: fault=partition
         run.at(
-            1.0,
-            planc.partition(planc.minority(store), planc.majority(store), seconds=1.0),
+            planc.quantity("1s"),
+            planc.partition(
+                planc.minority(store),
+                planc.majority(store),
+                seconds=planc.quantity("1s"),
+            ),
         )
 
         # > at 3s partition n1, n2 | n3 | others for 1s
         # facts: fault=partition
         run.at(
-            3.0,
+            planc.quantity("3s"),
             planc.partition(
                 planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
                 planc.node(store, "n3"),
                 planc.others(),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 5s partition n1 -> others for 1s
         # facts: fault=partition_one_way
         run.at(
-            5.0,
+            planc.quantity("5s"),
             planc.partition_one_way(
                 planc.node(store, "n1"),
                 planc.others(),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 7s bridge through any 1 of followers(store) for 1s
         # facts: fault=bridge
-        run.at(7.0, planc.bridge(planc.any_of(1, planc.followers(store)), seconds=1.0))
+        run.at(
+            planc.quantity("7s"),
+            planc.bridge(
+                planc.any_of(1, planc.followers(store)),
+                seconds=planc.quantity("1s"),
+            ),
+        )
 
         # > at 9s isolate n4 for 1s
         # facts: fault=isolate
-        run.at(9.0, planc.isolate(planc.node(store, "n4"), seconds=1.0))
+        run.at(
+            planc.quantity("9s"),
+            planc.isolate(planc.node(store, "n4"), seconds=planc.quantity("1s")),
+        )
 
-        # > at 11s slow links leader(store) -> followers(store) by 40ms +/- 10ms ...
+        # > at 11s slow links leader(store) -> followers(store) by 40ms +/- 10ms for 1s
         # facts: fault=slow
         run.at(
-            11.0,
+            planc.quantity("11s"),
             planc.slow(
                 planc.links_to(planc.leader(store), planc.followers(store)),
                 planc.quantity("40ms"),
                 jitter=planc.quantity("10ms"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 13s drop 10% on links between leader(store) and n2, n3 for 1s
         # facts: fault=drop
         run.at(
-            13.0,
+            planc.quantity("13s"),
             planc.drop(
                 planc.links_between(
                     planc.leader(store),
                     planc.group(planc.node(store, "n2"), planc.node(store, "n3")),
                 ),
                 planc.quantity("10%"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 15s duplicate 5% on links of n1 for 1s
         # facts: fault=duplicate
         run.at(
-            15.0,
+            planc.quantity("15s"),
             planc.duplicate(
                 planc.links_of(planc.node(store, "n1")),
                 planc.quantity("5%"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 17s reorder 20% on links of n1 for 1s
         # facts: fault=reorder
         run.at(
-            17.0,
+            planc.quantity("17s"),
             planc.reorder(
                 planc.links_of(planc.node(store, "n1")),
                 planc.quantity("20%"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 19s corrupt 5% on links of n5 for 1s
         # facts: fault=corrupt
         run.at(
-            19.0,
+            planc.quantity("19s"),
             planc.corrupt(
                 planc.links_of(planc.node(store, "n5")),
                 planc.quantity("5%"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 21s limit links of n2 to 1Mbit/s for 1s
         # facts: fault=limit
         run.at(
-            21.0,
+            planc.quantity("21s"),
             planc.limit(
                 planc.links_of(planc.node(store, "n2")),
                 planc.quantity("1Mbit/s"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 23s flap links of n3 every 500ms for 2s
         # facts: fault=flap
         run.at(
-            23.0,
+            planc.quantity("23s"),
             planc.flap(
                 planc.links_of(planc.node(store, "n3")),
                 planc.quantity("500ms"),
-                seconds=2.0,
+                seconds=planc.quantity("2s"),
             ),
         )
 
         # > at 26s {
         run.at(
-            26.0,
+            planc.quantity("26s"),
             # > refuse connections to followers(store) from leader(store) for 1s
             # facts: fault=refuse
-            planc.refuse(planc.followers(store), planc.leader(store), seconds=1.0),
+            planc.refuse(
+                planc.followers(store),
+                planc.leader(store),
+                seconds=planc.quantity("1s"),
+            ),
             # > cut connections of leader(store)
             # facts: fault=cut
             planc.cut(planc.leader(store)),
@@ -286,10 +327,10 @@ async def test_network_faults(s: planc.Scenario) -> None:
 
         # > at 28s {
         run.at(
-            28.0,
+            planc.quantity("28s"),
             # > refuse connections to n4 for 1s
             # facts: fault=refuse
-            planc.refuse(planc.node(store, "n4"), seconds=1.0),
+            planc.refuse(planc.node(store, "n4"), seconds=planc.quantity("1s")),
             # > cut connections of n4
             # facts: fault=cut
             planc.cut(planc.node(store, "n4")),
@@ -297,11 +338,14 @@ async def test_network_faults(s: planc.Scenario) -> None:
 
         # > at 30s cut connections of all of store
         # facts: fault=cut
-        run.at(30.0, planc.cut(planc.all_of(store)))
+        run.at(planc.quantity("30s"), planc.cut(planc.all_of(store)))
 
     # > eventually within soon count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -322,66 +366,90 @@ async def test_network_faults(s: planc.Scenario) -> None:
 async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within soon
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 24s {
     # facts: workload=registers
-    async with s.run(registers, seconds=24.0) as run:
+    async with s.run(registers, seconds=planc.quantity("24s")) as run:
         # > at 1s skew n1 by -5s for 1s
         # facts: fault=skew
-        run.at(1.0, planc.skew(planc.node(store, "n1"), -5.0, seconds=1.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.skew(
+                planc.node(store, "n1"),
+                planc.quantity("-5s"),
+                seconds=planc.quantity("1s"),
+            ),
+        )
 
         # > at 3s jump n2 by 1h for 1s
         # facts: fault=jump
         run.at(
-            3.0,
-            planc.jump(planc.node(store, "n2"), planc.quantity("1h"), seconds=1.0),
+            planc.quantity("3s"),
+            planc.jump(
+                planc.node(store, "n2"),
+                planc.quantity("1h"),
+                seconds=planc.quantity("1s"),
+            ),
         )
 
         # > at 5s drift n3 by 2% for 2s
         # facts: fault=drift
         run.at(
-            5.0,
-            planc.drift(planc.node(store, "n3"), planc.quantity("2%"), seconds=2.0),
+            planc.quantity("5s"),
+            planc.drift(
+                planc.node(store, "n3"),
+                planc.quantity("2%"),
+                seconds=planc.quantity("2s"),
+            ),
         )
 
         # > at 8s slow disk of n1 by 20ms for 1s
         # facts: fault=slow_disk
         run.at(
-            8.0,
+            planc.quantity("8s"),
             planc.slow_disk(
                 planc.node(store, "n1"),
                 planc.quantity("20ms"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 10s throttle cpu of n2 to 50% for 1s
         # facts: fault=throttle_cpu
         run.at(
-            10.0,
+            planc.quantity("10s"),
             planc.throttle_cpu(
                 planc.node(store, "n2"),
                 planc.quantity("50%"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 12s fill disk of n5 for 1s
         # facts: fault=fill_disk
-        run.at(12.0, planc.fill_disk(planc.node(store, "n5"), seconds=1.0))
+        run.at(
+            planc.quantity("12s"),
+            planc.fill_disk(planc.node(store, "n5"), seconds=planc.quantity("1s")),
+        )
 
         # > at 15s start n5
         # facts: fault=start
-        run.at(15.0, planc.start(planc.node(store, "n5")))
+        run.at(planc.quantity("15s"), planc.start(planc.node(store, "n5")))
 
         # > at 17s fail fsync of n4 for 1s
         # facts: fault=fail_fsync
-        run.at(17.0, planc.fail_fsync(planc.node(store, "n4"), seconds=1.0))
+        run.at(
+            planc.quantity("17s"),
+            planc.fail_fsync(planc.node(store, "n4"), seconds=planc.quantity("1s")),
+        )
 
         # > at 20s start n4
         # facts: fault=start
-        run.at(20.0, planc.start(planc.node(store, "n4")))
+        run.at(planc.quantity("20s"), planc.start(planc.node(store, "n4")))
 
     # > crash n1
     # facts: fault=crash
@@ -397,7 +465,10 @@ async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
 
     # > eventually within soon count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -488,7 +559,7 @@ async def test_a_flipped_bit_in_the_log_is_detected(s: planc.Scenario) -> None:
 
     # > run registers for 4s
     # facts: workload=registers
-    async with s.run(registers, seconds=4.0):
+    async with s.run(registers, seconds=planc.quantity("4s")):
         pass
 
     # > crash n1

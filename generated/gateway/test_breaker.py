@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "The circuit breaker opens for a failing service and closes when...
+# > plan "The circuit breaker opens for a failing service and closes when it recovers" {
 PLAN = planc.plan(
     "The circuit breaker opens for a failing service and closes when it recovers",
     source="plans/gateway/breaker.plan",
@@ -40,7 +40,7 @@ traders = planc.workload(
     on=gate,
     client=gateway.clerk,
     clients=30,
-    rate=30.0,
+    rate=planc.quantity("30/s"),
     mix={"quote": 1.0},
 )
 
@@ -50,12 +50,12 @@ refusable_traders = planc.workload(
     on=gate,
     client=gateway.refusable_clerk,
     clients=30,
-    rate=30.0,
+    rate=planc.quantity("30/s"),
     mix={"quote": 1.0},
 )
 
 
-# > scenario "after five failures the breaker opens and sends only probes...
+# > scenario "after five failures the breaker opens and sends only probes until one succeeds" {
 @planc.scenario(
     PLAN,
     "after five failures the breaker opens and sends only probes until one succeeds",
@@ -70,24 +70,27 @@ async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
 
     # > run traders for 9s {
     # facts: workload=traders
-    async with s.run(traders, seconds=9.0) as run:
+    async with s.run(traders, seconds=planc.quantity("9s")) as run:
         # > at 2s pause market for 3s
         # facts: fault=pause
-        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.pause(planc.node(market, "market"), seconds=planc.quantity("3s")),
+        )
 
         # > at 3s mark "open"
-        run.at(3.0, planc.do_mark("open"))
+        run.at(planc.quantity("3s"), planc.do_mark("open"))
 
         # > at 5s mark "back"
-        run.at(5.0, planc.do_mark("back"))
+        run.at(planc.quantity("5s"), planc.do_mark("back"))
 
         # > at 6s mark "closed"
-        run.at(6.0, planc.do_mark("closed"))
+        run.at(planc.quantity("6s"), planc.do_mark("closed"))
 
         # > at 8s mark "end"
-        run.at(8.0, planc.do_mark("end"))
+        run.at(planc.quantity("8s"), planc.do_mark("end"))
 
-    # > expect log(gate) matches "(?s)closed -> open.*open -> half-open.*half...
+    # > expect log(gate) matches "(?s)closed -> open.*open -> half-open.*half-open -> closed"
     # facts: check, expectation
     await s.expect(
         planc.matches(
@@ -98,7 +101,7 @@ async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
 
     # > expect gate.status.tries <= 5
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)
+    await s.expect(planc.node(gate, "gate")["status"]["tries"] <= 5)
 
     # > expect error rate between "open" and "back" == 100%
     # facts: expectation, measure=error rate
@@ -140,21 +143,24 @@ async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
 
     # > run traders for 14s {
     # facts: workload=traders
-    async with s.run(traders, seconds=14.0) as run:
+    async with s.run(traders, seconds=planc.quantity("14s")) as run:
         # > at 2s crash market for 6s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.node(market, "market"), seconds=6.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.node(market, "market"), seconds=planc.quantity("6s")),
+        )
 
     # > expect gate.status.tries <= 5
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)
+    await s.expect(planc.node(gate, "gate")["status"]["tries"] <= 5)
 
     # > expect gate.status.breaker == "closed"
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(gate, "gate"))["breaker"] == "closed")
+    await s.expect(planc.node(gate, "gate")["status"]["breaker"] == "closed")
 
 
-# > scenario "with gradual recovery a service gets half of its requests a...
+# > scenario "with gradual recovery a service gets half of its requests at first" {
 @planc.scenario(
     PLAN,
     "with gradual recovery a service gets half of its requests at first",
@@ -180,39 +186,47 @@ async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
 
     # > run traders for 13s {
     # facts: workload=traders
-    async with s.run(traders, seconds=13.0) as run:
+    async with s.run(traders, seconds=planc.quantity("13s")) as run:
         # > at 2s pause market for 2s
         # facts: fault=pause
-        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=2.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.pause(planc.node(market, "market"), seconds=planc.quantity("2s")),
+        )
 
         # > at 5s mark "soon"
-        run.at(5.0, planc.do_mark("soon"))
+        run.at(planc.quantity("5s"), planc.do_mark("soon"))
 
         # > at 7s mark "later"
-        run.at(7.0, planc.do_mark("later"))
+        run.at(planc.quantity("7s"), planc.do_mark("later"))
 
         # > at 10s mark "at last"
-        run.at(10.0, planc.do_mark("at last"))
+        run.at(planc.quantity("10s"), planc.do_mark("at last"))
 
         # > at 12s mark "end"
-        run.at(12.0, planc.do_mark("end"))
+        run.at(planc.quantity("12s"), planc.do_mark("end"))
 
     # > expect goodput between "soon" and "later" < 22/s
     # facts: expectation, measure=goodput
-    await s.expect(planc.goodput(window=planc.between_marks("soon", "later")) < 22.0)
+    await s.expect(
+        planc.goodput(
+            window=planc.between_marks("soon", "later"),
+        )
+        < planc.quantity("22/s"),
+    )
 
     # > expect goodput between "at last" and "end" within 5% of 30/s
     # facts: expectation, measure=goodput
     await s.expect(
         planc.near(
             planc.goodput(window=planc.between_marks("at last", "end")),
-            30.0,
+            planc.quantity("30/s"),
             planc.quantity("5%"),
         ),
     )
 
 
-# > scenario "with health checks a service returns without a trial reques...
+# > scenario "with health checks a service returns without a trial request" {
 @planc.scenario(
     PLAN,
     "with health checks a service returns without a trial request",
@@ -238,22 +252,25 @@ async def test_with_health_checks_a_service_returns_without_a_trial_request(
 
     # > run refusable_traders for 6s {
     # facts: workload=refusable_traders
-    async with s.run(refusable_traders, seconds=6.0) as run:
+    async with s.run(refusable_traders, seconds=planc.quantity("6s")) as run:
         # > at 2s pause market for 3s
         # facts: fault=pause
-        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.pause(planc.node(market, "market"), seconds=planc.quantity("3s")),
+        )
 
         # > at 3s mark "open"
-        run.at(3.0, planc.do_mark("open"))
+        run.at(planc.quantity("3s"), planc.do_mark("open"))
 
     # > mark "closed"
     s.mark("closed")
 
     # > run traders for 3s {
     # facts: workload=traders
-    async with s.run(traders, seconds=3.0) as run:
+    async with s.run(traders, seconds=planc.quantity("3s")) as run:
         # > at 2s mark "end"
-        run.at(2.0, planc.do_mark("end"))
+        run.at(planc.quantity("2s"), planc.do_mark("end"))
 
     # > expect max latency between "open" and "end" < 100ms
     # facts: expectation, measure=latency

@@ -53,7 +53,7 @@ readers = planc.workload(
 )
 
 
-# > scenario "with a full disk no request succeeds without an audit recor...
+# > scenario "with a full disk no request succeeds without an audit record" {
 @planc.scenario(
     PLAN,
     "with a full disk no request succeeds without an audit record",
@@ -107,7 +107,7 @@ async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     await s.expect(planc.both(planc.len_(entries) == 2, entries[1]["action"] == "read"))
 
 
-# > scenario "without file descriptors and with little CPU no document is...
+# > scenario "without file descriptors and with little CPU no document is reported missing" {
 @planc.scenario(
     PLAN,
     "without file descriptors and with little CPU no document is reported missing",
@@ -135,23 +135,29 @@ async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
     await s.do(planc.restart(planc.node(gate, "gate")))
 
     # > wait until ready(gate) within 10s
-    await s.wait_until(planc.is_ready(planc.node(gate, "gate")), within=10.0)
+    await s.wait_until(
+        planc.is_ready(planc.node(gate, "gate")),
+        within=planc.quantity("10s"),
+    )
 
     # > run readers for 6s {
     # facts: workload=readers
-    async with s.run(readers, seconds=6.0) as run:
+    async with s.run(readers, seconds=planc.quantity("6s")) as run:
         # > at 1s exhaust files of gate for 1s
         # facts: fault=exhaust_files
-        run.at(1.0, planc.exhaust_files(planc.node(gate, "gate"), seconds=1.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.exhaust_files(planc.node(gate, "gate"), seconds=planc.quantity("1s")),
+        )
 
         # > at 3s throttle cpu of gate to 2% for 1s
         # facts: fault=throttle_cpu
         run.at(
-            3.0,
+            planc.quantity("3s"),
             planc.throttle_cpu(
                 planc.node(gate, "gate"),
                 planc.quantity("2%"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
@@ -170,7 +176,7 @@ async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
     await s.expect(planc.error_rate(window=planc.after_heal()) == 0.0)
 
 
-# > scenario "reports are refused when memory runs out, and their slots a...
+# > scenario "reports are refused when memory runs out, and their slots are released" {
 @planc.scenario(
     PLAN,
     "reports are refused when memory runs out, and their slots are released",
@@ -190,7 +196,7 @@ async def test_reports_are_refused_when_memory_runs_out_and_their_slots(
 
     # > repeat 8 times {
     for _ in s.times(8):
-        # > expect http GET "{url(gate, http)}/report" has code == 503 and json.e...
+        # > expect http GET "{url(gate, http)}/report" has code == 503 and json.error == "out of memory"
         # facts: check, expectation
         await s.expect(
             planc.answers(

@@ -61,7 +61,7 @@ async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> No
     # > for paper in 100 values like document {
     async for trial in s.generated("paper", 100, like=document):
         async with trial as paper:
-            # > let kept = http PUT "{url(gate, http)}/documents/a" json paper header...
+            # > let kept = http PUT "{url(gate, http)}/documents/a" json paper header Authorization "Bearer {who.token}"
             # facts: check
             kept = await s.http(
                 "PUT",
@@ -100,7 +100,7 @@ async def test_an_invalid_document_is_rejected_without_leaking_internals(
     # > for paper in 200 values unlike document {
     async for trial in s.generated("paper", 200, unlike=document):
         async with trial as paper:
-            # > let refused = http PUT "{url(gate, http)}/documents/a" json paper hea...
+            # > let refused = http PUT "{url(gate, http)}/documents/a" json paper header Authorization "Bearer {who.token}"
             # facts: check
             refused = await s.http(
                 "PUT",
@@ -136,14 +136,14 @@ async def test_no_malformed_token_or_path_causes_a_server_error(
     s: planc.Scenario,
 ) -> None:
 
-    # > for token in 100 values like { type: "string", pattern: "^[!-~]+(\\.[...
+    # > for token in 100 values like { type: "string", pattern: "^[!-~]+(\\.[!-~]+){{0,3}}$" } {
     async for trial in s.generated(
         "token",
         100,
         like={"type": "string", "pattern": "^[!-~]+(\\.[!-~]+){0,3}$"},
     ):
         async with trial as token:
-            # > expect http GET "{url(gate, http)}/documents/a" header Authorization ...
+            # > expect http GET "{url(gate, http)}/documents/a" header Authorization "Bearer {token}" has code == 401
             # facts: check, expectation
             await s.expect(
                 planc.answers(

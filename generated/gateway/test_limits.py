@@ -38,7 +38,7 @@ greedy = planc.workload(
     on=gate,
     client=gateway.editor,
     clients=20,
-    rate=50.0,
+    rate=planc.quantity("50/s"),
     mix={"write": 1.0},
 )
 
@@ -48,7 +48,7 @@ modest = planc.workload(
     on=gate,
     client=gateway.archive,
     clients=2,
-    rate=5.0,
+    rate=planc.quantity("5/s"),
     mix={"write": 1.0},
 )
 
@@ -67,7 +67,7 @@ many_reports = planc.workload(
     on=gates,
     client=gateway.refusable_clerk,
     clients=60,
-    rate=50.0,
+    rate=planc.quantity("50/s"),
     mix={"report": 1.0},
 )
 
@@ -87,19 +87,19 @@ async def test_only_the_client_that_exceeds_its_rate_limit_is_throttled(
 
     # > run greedy, modest for 6s
     # facts: workload=greedy, workload=modest
-    async with s.run(greedy, modest, seconds=6.0):
+    async with s.run(greedy, modest, seconds=planc.quantity("6s")):
         pass
 
     # > expect goodput on greedy <= 24/s
     # facts: expectation, measure=goodput
-    await s.expect(planc.goodput(on=greedy) <= 24.0)
+    await s.expect(planc.goodput(on=greedy) <= planc.quantity("24/s"))
 
     # > expect error rate on modest == 0%
     # facts: expectation, measure=error rate
     await s.expect(planc.error_rate(on=modest) == 0.0)
 
 
-# > scenario "at {load}, above its capacity of 20/s, the gateway keeps it...
+# > scenario "at {load}, above its capacity of 20/s, the gateway keeps its goodput and sheds the rest" for load in [25/s, 50/s, 100/s] {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -114,7 +114,10 @@ async def test_only_the_client_that_exceeds_its_rate_limit_is_throttled(
     units={"load": "/s"},
 )
 # ^
-@planc.for_values("load", [25.0, 50.0, 100.0])
+@planc.for_values(
+    "load",
+    [planc.quantity("25/s"), planc.quantity("50/s"), planc.quantity("100/s")],
+)
 async def test_at_above_its_capacity_of_20_s_the_gateway_keeps_its_goodput(
     s: planc.Scenario,
     load: planc.Expr,
@@ -122,12 +125,14 @@ async def test_at_above_its_capacity_of_20_s_the_gateway_keeps_its_goodput(
 
     # > run reports for 6s at load
     # facts: workload=reports
-    async with s.run(reports, seconds=6.0, rate=load):
+    async with s.run(reports, seconds=planc.quantity("6s"), rate=load):
         pass
 
     # > expect goodput within 10% of 20/s
     # facts: expectation, measure=goodput
-    await s.expect(planc.near(planc.goodput(), 20.0, planc.quantity("10%")))
+    await s.expect(
+        planc.near(planc.goodput(), planc.quantity("20/s"), planc.quantity("10%")),
+    )
 
     # > expect p95 latency < 500ms
     # facts: expectation, measure=latency
@@ -147,14 +152,17 @@ async def test_the_failure_of_one_node_does_not_cascade(s: planc.Scenario) -> No
 
     # > always max(gates.status.inside) <= 8
     # facts: check, expectation
-    await s.always(planc.max_(planc.status_of(gates)["inside"]) <= 8)
+    await s.always(planc.max_(gates["status"]["inside"]) <= 8)
 
     # > run many_reports for 12s {
     # facts: workload=many_reports
-    async with s.run(many_reports, seconds=12.0) as run:
+    async with s.run(many_reports, seconds=planc.quantity("12s")) as run:
         # > at 4s crash any 1 of gates for 4s
         # facts: fault=crash
-        run.at(4.0, planc.crash(planc.any_of(1, gates), seconds=4.0))
+        run.at(
+            planc.quantity("4s"),
+            planc.crash(planc.any_of(1, gates), seconds=planc.quantity("4s")),
+        )
 
     # > expect p95 latency of report < 500ms
     # facts: expectation, measure=latency
@@ -162,4 +170,6 @@ async def test_the_failure_of_one_node_does_not_cascade(s: planc.Scenario) -> No
 
     # > expect goodput during faults >= 35/s
     # facts: expectation, measure=goodput
-    await s.expect(planc.goodput(window=planc.during_faults()) >= 35.0)
+    await s.expect(
+        planc.goodput(window=planc.during_faults()) >= planc.quantity("35/s"),
+    )

@@ -28,7 +28,7 @@ gate = planc.cluster(
 )
 
 
-# > scenario "{role} in {folder}: read {read}, write {write}, delete {del...
+# > scenario "{role} in {folder}: read {read}, write {write}, delete {delete}" {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -85,7 +85,7 @@ async def test_in_read_write_delete(
         planc.text(planc.url(gate, "http"), "/documents/", folder, "/plan"),
     )
 
-    # > expect http GET "{paper}" header Authorization "Bearer {who.token}" h...
+    # > expect http GET "{paper}" header Authorization "Bearer {who.token}" has code == read
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -98,7 +98,7 @@ async def test_in_read_write_delete(
         ),
     )
 
-    # > expect http PUT "{paper}" json { title: "plan", pages: 2 } header Aut...
+    # > expect http PUT "{paper}" json { title: "plan", pages: 2 } header Authorization "Bearer {who.token}" has code == write
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -112,7 +112,7 @@ async def test_in_read_write_delete(
         ),
     )
 
-    # > expect http DELETE "{paper}" header Authorization "Bearer {who.token}...
+    # > expect http DELETE "{paper}" header Authorization "Bearer {who.token}" has code == delete
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -196,7 +196,7 @@ async def test_a_reader_of_projects_apollo_gets_for(
     # facts: check
     engineer = await s.call(gateway.door, "enter", "engineer", may_fail=True)
 
-    # > let reply = http GET "{url(gate, http)}/documents/{path}" header Auth...
+    # > let reply = http GET "{url(gate, http)}/documents/{path}" header Authorization "Bearer {engineer.token}"
     # facts: check
     reply = await s.http(
         "GET",
@@ -227,7 +227,7 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
     # facts: check
     rival = await s.call(gateway.door, "enter", "rival", may_fail=True)
 
-    # > for path in ["plan", "public/plan", "projects/apollo/plan", "payroll/...
+    # > for path in ["plan", "public/plan", "projects/apollo/plan", "payroll/may"] {
     for path in await s.each(
         ["plan", "public/plan", "projects/apollo/plan", "payroll/may"],
     ):
@@ -235,7 +235,7 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
         # facts: check
         await s.call(gateway.archive, "write", path, "a plan")
 
-        # > expect http GET "{url(gate, http)}/documents/{path}" header Authoriza...
+        # > expect http GET "{url(gate, http)}/documents/{path}" header Authorization "Bearer {rival.token}" has code == 404
         # facts: check, expectation
         await s.expect(
             planc.answers(
@@ -248,7 +248,7 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
             ),
         )
 
-        # > expect http DELETE "{url(gate, http)}/documents/{path}" header Author...
+        # > expect http DELETE "{url(gate, http)}/documents/{path}" header Authorization "Bearer {rival.token}" has code == 404
         # facts: check, expectation
         await s.expect(
             planc.answers(
@@ -318,7 +318,7 @@ async def test_the_night_guard_reads_at_o_clock(
     # facts: check
     watchman = await s.call(gateway.door, "enter", "watchman", may_fail=True)
 
-    # > let reply = http GET "{url(gate, http)}/documents/plan" header Author...
+    # > let reply = http GET "{url(gate, http)}/documents/plan" header Authorization "Bearer {watchman.token}"
     # facts: check
     reply = await s.http(
         "GET",
@@ -373,7 +373,7 @@ async def test_salaries_are_readable_only_from_the_office_network(
         planc.text(planc.endpoint(gate, "http"), "/documents/payroll/may"),
     )
 
-    # > expect http GET "{url(payroll, exit)}/to/{paper}" header Authorizatio...
+    # > expect http GET "{url(payroll, exit)}/to/{paper}" header Authorization "Bearer {who.token}" has code == 200
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -386,7 +386,7 @@ async def test_salaries_are_readable_only_from_the_office_network(
         ),
     )
 
-    # > expect http GET "http://{paper}" header Authorization "Bearer {who.to...
+    # > expect http GET "http://{paper}" header Authorization "Bearer {who.token}" has code == 403
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -399,7 +399,7 @@ async def test_salaries_are_readable_only_from_the_office_network(
         ),
     )
 
-    # > let claim = http GET "http://{paper}" header Authorization "Bearer {w...
+    # > let claim = http GET "http://{paper}" header Authorization "Bearer {who.token}" header X-Forwarded-For "{payroll.n1.ip}"
     # facts: check
     claim = await s.http(
         "GET",

@@ -78,7 +78,7 @@ async def test_nothing_on_the_disk_can_be_read_without_the_key(
     )
 
 
-# > scenario "a flipped bit is detected, and the corrupt document is not ...
+# > scenario "a flipped bit is detected, and the corrupt document is not served" {
 @planc.scenario(
     PLAN,
     "a flipped bit is detected, and the corrupt document is not served",
@@ -112,14 +112,14 @@ async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
         planc.succeeds(
             planc.do_http("GET", planc.text(planc.url(gate, "http"), "/health")),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > let admin = call door.enter("admin")
     # facts: check
     admin = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
-    # > let reply = http GET "{url(gate, http)}/documents/plan" header Author...
+    # > let reply = http GET "{url(gate, http)}/documents/plan" header Authorization "Bearer {admin.token}"
     # facts: check
     reply = await s.http(
         "GET",
@@ -133,7 +133,7 @@ async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     await s.expect(reply["json"]["error"] == "this document is damaged")
 
 
-# > scenario "every access is in the audit log, in order, even after a po...
+# > scenario "every access is in the audit log, in order, even after a power loss" {
 @planc.scenario(
     PLAN,
     "every access is in the audit log, in order, even after a power loss",
@@ -149,21 +149,27 @@ async def test_every_access_is_in_the_audit_log_in_order_even_after_a(
 
     # > run visitors for 6s {
     # facts: workload=visitors
-    async with s.run(visitors, seconds=6.0) as run:
+    async with s.run(visitors, seconds=planc.quantity("6s")) as run:
         # > at 2s lose unsynced writes of gate for 1s
         # facts: fault=lose_unsynced
-        run.at(2.0, planc.lose_unsynced(gate, seconds=1.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.lose_unsynced(gate, seconds=planc.quantity("1s")),
+        )
 
         # > at 4s lose unsynced writes of gate for 1s
         # facts: fault=lose_unsynced
-        run.at(4.0, planc.lose_unsynced(gate, seconds=1.0))
+        run.at(
+            planc.quantity("4s"),
+            planc.lose_unsynced(gate, seconds=planc.quantity("1s")),
+        )
 
     # > wait until http GET "{url(gate, http)}/health" within 5s
     await s.wait_until(
         planc.succeeds(
             planc.do_http("GET", planc.text(planc.url(gate, "http"), "/health")),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > let entries = call operator.entries()

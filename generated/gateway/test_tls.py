@@ -43,7 +43,7 @@ callers = planc.workload(
 )
 
 
-# > scenario "TLS 1.2 and 1.3 are accepted, and older versions are refuse...
+# > scenario "TLS 1.2 and 1.3 are accepted, and older versions are refused" {
 @planc.scenario(
     PLAN,
     "TLS 1.2 and 1.3 are accepted, and older versions are refused",
@@ -125,10 +125,10 @@ async def test_the_certificate_changes_under_load_and_no_request_fails(
 
     # > run callers for 4s {
     # facts: workload=callers
-    async with s.run(callers, seconds=4.0) as run:
+    async with s.run(callers, seconds=planc.quantity("4s")) as run:
         # > at 2s send HUP to gate
         # facts: fault=signal
-        run.at(2.0, planc.inject("signal", gate, "HUP"))
+        run.at(planc.quantity("2s"), planc.inject("signal", gate, "HUP"))
 
     # > let after = python "certificates:shown_by"(endpoint(gate, https))
     # facts: check, python

@@ -26,7 +26,7 @@ gate = planc.cluster(
     planc.nodes(1, gateway.gateway),
     set={
         "rate": 1000,
-        "key_grace": 10.0,
+        "key_grace": planc.quantity("10s"),
     },
 )
 
@@ -58,7 +58,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     # facts: check
     first = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
-    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Bearer {first.token}" has code == 200
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -75,7 +75,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     # facts: fault=jump
     await s.do(planc.jump(gate, planc.quantity("14min")))
 
-    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Bearer {first.token}" has code == 200
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -92,7 +92,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     # facts: fault=jump
     await s.do(planc.jump(gate, planc.quantity("2min")))
 
-    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Bearer {first.token}" has code == 401
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -109,7 +109,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     # facts: check
     second = await s.call(gateway.door, "renew", first["refresh"], may_fail=True)
 
-    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Bearer {second.token}" has code == 200
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -159,7 +159,7 @@ async def test_a_token_that_is_rejected(s: planc.Scenario, flaw: planc.Expr) -> 
     # facts: check, python
     bad = await s.python("forgery:token", good, flaw)
 
-    # > let reply = http GET "{url(gate, http)}/audit" header Authorization "...
+    # > let reply = http GET "{url(gate, http)}/audit" header Authorization "Bearer {bad}"
     # facts: check
     reply = await s.http(
         "GET",
@@ -192,20 +192,20 @@ async def test_keys_rotate_under_load_and_the_old_key_expires_on_time(
 
     # > run editors for 3s {
     # facts: workload=editors
-    async with s.run(editors, seconds=3.0) as run:
+    async with s.run(editors, seconds=planc.quantity("3s")) as run:
         # > at 1s call operator.change_key()
         # facts: check
-        run.at(1.0, planc.do_call(gateway.operator, "change_key"))
+        run.at(planc.quantity("1s"), planc.do_call(gateway.operator, "change_key"))
 
         # > at 2s call operator.change_key()
         # facts: check
-        run.at(2.0, planc.do_call(gateway.operator, "change_key"))
+        run.at(planc.quantity("2s"), planc.do_call(gateway.operator, "change_key"))
 
     # > expect error rate == 0%
     # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
-    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Bearer {old.token}" has code == 200
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -220,9 +220,9 @@ async def test_keys_rotate_under_load_and_the_old_key_expires_on_time(
 
     # > jump gate by 10s
     # facts: fault=jump
-    await s.do(planc.jump(gate, 10.0))
+    await s.do(planc.jump(gate, planc.quantity("10s")))
 
-    # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # > expect http GET "{url(gate, http)}/audit" header Authorization "Bearer {old.token}" has code == 401
     # facts: check, expectation
     await s.expect(
         planc.answers(

@@ -45,10 +45,12 @@ followed = planc.workload(
     "followed",
     on=store,
     client=store_2.kv,
-    rate=20.0,
+    rate=planc.quantity("20/s"),
     mix={"write": 1.0},
     keys=planc.keys(2, "uniform"),
-    subscribers=[planc.subscribers(1, store_2.feed, "follow", reconnect=1.0)],
+    subscribers=[
+        planc.subscribers(1, store_2.feed, "follow", reconnect=planc.quantity("1s")),
+    ],
 )
 
 
@@ -65,11 +67,11 @@ async def test_conditional_puts_are_atomic_and_a_crash_loses_no_write(
 
     # > run registers for 4s {
     # facts: workload=registers
-    async with s.run(registers, seconds=4.0) as run:
+    async with s.run(registers, seconds=planc.quantity("4s")) as run:
         # > at 2s crash n1 for 500ms
         # facts: fault=crash
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.crash(planc.node(store, "n1"), seconds=planc.quantity("500ms")),
         )
 
@@ -103,7 +105,7 @@ async def test_a_watch_replays_the_changes_of_its_key(s: planc.Scenario) -> None
     # facts: check
     await s.call(store_2.kv, "write", "colour", "green")
 
-    # > expect call feed.changes("colour", "green") has messages.value == ["r...
+    # > expect call feed.changes("colour", "green") has messages.value == ["red", "green"]
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -126,17 +128,17 @@ async def test_subscribers_resume_after_a_crash_and_a_lost_connection(
 
     # > run followed for 4s {
     # facts: workload=followed
-    async with s.run(followed, seconds=4.0) as run:
+    async with s.run(followed, seconds=planc.quantity("4s")) as run:
         # > at 1s crash n1 for 500ms
         # facts: fault=crash
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.crash(planc.node(store, "n1"), seconds=planc.quantity("500ms")),
         )
 
         # > at 3s cut connections of n1
         # facts: fault=cut
-        run.at(3.0, planc.cut(planc.node(store, "n1")))
+        run.at(planc.quantity("3s"), planc.cut(planc.node(store, "n1")))
 
     # > expect history is watch-complete
     # facts: check, expectation, history, property=watch-complete

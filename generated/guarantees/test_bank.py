@@ -54,22 +54,25 @@ async def test_the_sum_of_all_accounts_is_constant(s: planc.Scenario) -> None:
 
     # > run business for 3s {
     # facts: workload=business
-    async with s.run(business, seconds=3.0) as run:
+    async with s.run(business, seconds=planc.quantity("3s")) as run:
         # > at 1s slow links of all of branch by 20ms +/- 10ms for 1s
         # facts: fault=slow
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.slow(
                 planc.links_of(planc.all_of(branch)),
                 planc.quantity("20ms"),
                 jitter=planc.quantity("10ms"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 2s pause all of branch for 500ms
         # facts: fault=pause
-        run.at(2.0, planc.pause(planc.all_of(branch), seconds=planc.quantity("500ms")))
+        run.at(
+            planc.quantity("2s"),
+            planc.pause(planc.all_of(branch), seconds=planc.quantity("500ms")),
+        )
 
     # > expect history is bank-total
     # facts: check, expectation, history, property=bank-total
@@ -77,7 +80,7 @@ async def test_the_sum_of_all_accounts_is_constant(s: planc.Scenario) -> None:
 
     # > expect goodput of pay_out > 5/s
     # facts: expectation, measure=goodput
-    await s.expect(planc.goodput(of="pay_out") > 5.0)
+    await s.expect(planc.goodput(of="pay_out") > planc.quantity("5/s"))
 
     # > expect availability after heal >= 90%
     # facts: expectation, measure=availability

@@ -61,21 +61,24 @@ async def test_no_event_is_missed_duplicated_or_out_of_order(s: planc.Scenario) 
 
     # > run writers, watchers for 4s {
     # facts: workload=watchers, workload=writers
-    async with s.run(writers, watchers, seconds=4.0) as run:
+    async with s.run(writers, watchers, seconds=planc.quantity("4s")) as run:
         # > at 1s slow links of all of feed by 150ms for 1s
         # facts: fault=slow
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.slow(
                 planc.links_of(planc.all_of(feed)),
                 planc.quantity("150ms"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 3s pause all of feed for 500ms
         # facts: fault=pause
-        run.at(3.0, planc.pause(planc.all_of(feed), seconds=planc.quantity("500ms")))
+        run.at(
+            planc.quantity("3s"),
+            planc.pause(planc.all_of(feed), seconds=planc.quantity("500ms")),
+        )
 
     # > expect history is watch-ordered
     # facts: check, expectation, history, property=watch-ordered

@@ -65,10 +65,13 @@ async def test_fencing_tokens_increase_and_a_file_rejects_stale_ones(
 
     # > run doors, writers for 3s {
     # facts: workload=doors, workload=writers
-    async with s.run(doors, writers, seconds=3.0) as run:
+    async with s.run(doors, writers, seconds=planc.quantity("3s")) as run:
         # > at 1s pause all of house for 1s
         # facts: fault=pause
-        run.at(1.0, planc.pause(planc.all_of(house), seconds=1.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.pause(planc.all_of(house), seconds=planc.quantity("1s")),
+        )
 
     # > expect history is fenced
     # facts: check, expectation, history, property=fenced

@@ -67,16 +67,20 @@ async def test_labels_survive_a_partition_and_converge_on_all_nodes(
 
     # > run labelling for 6s {
     # facts: workload=labelling
-    async with s.run(labelling, seconds=6.0) as run:
+    async with s.run(labelling, seconds=planc.quantity("6s")) as run:
         # > at 1s partition n1 | others for 3s
         # facts: fault=partition
         run.at(
-            1.0,
-            planc.partition(planc.node(circle, "n1"), planc.others(), seconds=3.0),
+            planc.quantity("1s"),
+            planc.partition(
+                planc.node(circle, "n1"),
+                planc.others(),
+                seconds=planc.quantity("3s"),
+            ),
         )
 
     # > wait 2s
-    await s.wait(2.0)
+    await s.wait(planc.quantity("2s"))
 
     # > expect history is set-total as set
     # facts: check, expectation, history, property=set-total
@@ -108,21 +112,21 @@ async def test_every_like_is_counted_exactly_once(s: planc.Scenario) -> None:
 
     # > run liking for 6s {
     # facts: workload=liking
-    async with s.run(liking, seconds=6.0) as run:
+    async with s.run(liking, seconds=planc.quantity("6s")) as run:
         # > at 1s partition n1 | n2 | n3 for 3s
         # facts: fault=partition
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.partition(
                 planc.node(circle, "n1"),
                 planc.node(circle, "n2"),
                 planc.node(circle, "n3"),
-                seconds=3.0,
+                seconds=planc.quantity("3s"),
             ),
         )
 
     # > wait 2s
-    await s.wait(2.0)
+    await s.wait(planc.quantity("2s"))
 
     # > expect history is counter-total
     # facts: check, expectation, history, property=counter-total

@@ -51,10 +51,13 @@ async def test_ids_are_unique_without_coordination_between_nodes(
 
     # > run numbering for 2s {
     # facts: workload=numbering
-    async with s.run(numbering, seconds=2.0) as run:
+    async with s.run(numbering, seconds=planc.quantity("2s")) as run:
         # > at 1s jump each of office by -1s
         # facts: fault=jump
-        run.at(1.0, planc.jump(planc.each(office), -1.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.jump(planc.each(office), planc.quantity("-1s")),
+        )
 
     # > expect history is unique-ids
     # facts: check, expectation, history, property=unique-ids

@@ -38,7 +38,7 @@ visits = planc.workload(
 )
 
 
-# > scenario "neither memory nor open files grow with the number of visit...
+# > scenario "neither memory nor open files grow with the number of visits" {
 @planc.scenario(
     PLAN,
     "neither memory nor open files grow with the number of visits",
@@ -53,7 +53,7 @@ async def test_neither_memory_nor_open_files_grow_with_the_number_of_visits(
 
     # > run visits for 2s
     # facts: workload=visits
-    async with s.run(visits, seconds=2.0):
+    async with s.run(visits, seconds=planc.quantity("2s")):
         pass
 
     # > mark "warm"
@@ -61,7 +61,7 @@ async def test_neither_memory_nor_open_files_grow_with_the_number_of_visits(
 
     # > run visits for 8s
     # facts: workload=visits
-    async with s.run(visits, seconds=8.0):
+    async with s.run(visits, seconds=planc.quantity("8s")):
         pass
 
     # > mark "end"

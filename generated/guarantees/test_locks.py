@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "A lock has one holder at a time, and an expired lease permits n...
+# > plan "A lock has one holder at a time, and an expired lease permits no write" {
 PLAN = planc.plan(
     "A lock has one holder at a time, and an expired lease permits no write",
     source="plans/guarantees/locks.plan",
@@ -53,22 +53,25 @@ async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -
 
     # > run doors for 5s {
     # facts: workload=doors
-    async with s.run(doors, seconds=5.0) as run:
+    async with s.run(doors, seconds=planc.quantity("5s")) as run:
         # > at 1s slow links of all of house by 30ms +/- 20ms for 1s
         # facts: fault=slow
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.slow(
                 planc.links_of(planc.all_of(house)),
                 planc.quantity("30ms"),
                 jitter=planc.quantity("20ms"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
         # > at 3s pause all of house for 1s
         # facts: fault=pause
-        run.at(3.0, planc.pause(planc.all_of(house), seconds=1.0))
+        run.at(
+            planc.quantity("3s"),
+            planc.pause(planc.all_of(house), seconds=planc.quantity("1s")),
+        )
 
     # > expect history is mutually-exclusive
     # facts: check, expectation, history, property=mutually-exclusive

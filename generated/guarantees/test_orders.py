@@ -39,7 +39,7 @@ customers = planc.workload(
     on=front,
     client=orders.shop,
     clients=4,
-    rate=20.0,
+    rate=planc.quantity("20/s"),
     mix={
         "place": 0.5,
         "set_price": 0.2,
@@ -63,16 +63,22 @@ async def test_every_order_is_shipped_once_and_prices_are_current(
 
     # > run customers for 7s {
     # facts: workload=customers
-    async with s.run(customers, seconds=7.0) as run:
+    async with s.run(customers, seconds=planc.quantity("7s")) as run:
         # > at 1s partition front | depot for 2s
         # facts: fault=partition
-        run.at(1.0, planc.partition(front, depot, seconds=2.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.partition(front, depot, seconds=planc.quantity("2s")),
+        )
 
         # > at 2s crash front for 500ms
         # facts: fault=crash
-        run.at(2.0, planc.crash(front, seconds=planc.quantity("500ms")))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(front, seconds=planc.quantity("500ms")),
+        )
 
-    # > expect every acknowledged shop.place appears exactly once in call sto...
+    # > expect every acknowledged shop.place appears exactly once in call stock.shipments() on depot within 3s
     # facts: appears, check, expectation
     await s.expect(
         planc.appears(
@@ -80,17 +86,17 @@ async def test_every_order_is_shipped_once_and_prices_are_current(
             "exactly once",
             planc.do_call(orders.stock, "shipments", on=depot),
             by=planc.var("order"),
-            within=3.0,
+            within=planc.quantity("3s"),
         ),
     )
 
-    # > expect call shop.price(item) on front agrees with call stock.price(it...
+    # > expect call shop.price(item) on front agrees with call stock.price(item) on depot for each acknowledged shop.set_price within 3s
     # facts: agrees, check, expectation
     await s.expect(
         planc.agrees(
             planc.do_call(orders.shop, "price", planc.var("item"), on=front),
             planc.do_call(orders.stock, "price", planc.var("item"), on=depot),
             each=planc.operations_of(orders.shop, "set_price", acknowledged=True),
-            within=3.0,
+            within=planc.quantity("3s"),
         ),
     )

@@ -65,7 +65,7 @@ async def test_at_most_three_permits_are_held_under_concurrent_requests(
                 planc.links_of(planc.all_of(gate)),
                 planc.quantity("10ms"),
                 jitter=planc.quantity("10ms"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 

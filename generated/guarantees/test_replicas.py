@@ -96,7 +96,7 @@ async def test_the_history_is_sequentially_consistent_but_not_linearizable(
     async with s.run(few) as run:
         # > at 0s far_followers(30s)
         # facts: fault=slow
-        run.at(0.0, far_followers(planc.let("length", 30.0)))
+        run.at(0.0, far_followers(planc.let("length", planc.quantity("30s"))))
 
     # > expect history is sequential
     # facts: check, expectation, history, property=sequential
@@ -107,7 +107,7 @@ async def test_the_history_is_sequentially_consistent_but_not_linearizable(
     await s.expect(planc.history().is_not("linearizable"))
 
 
-# > scenario "sessions read their own writes, and their reads are monoton...
+# > scenario "sessions read their own writes, and their reads are monotonic" {
 @planc.scenario(
     PLAN,
     "sessions read their own writes, and their reads are monotonic",
@@ -121,10 +121,13 @@ async def test_sessions_read_their_own_writes_and_their_reads_are_monotonic(
 
     # > run many for 4s {
     # facts: workload=many
-    async with s.run(many, seconds=4.0) as run:
+    async with s.run(many, seconds=planc.quantity("4s")) as run:
         # > at 1s far_followers(3s)
         # facts: fault=slow
-        run.at(1.0, far_followers(planc.let("length", 3.0)))
+        run.at(
+            planc.quantity("1s"),
+            far_followers(planc.let("length", planc.quantity("3s"))),
+        )
 
     # > expect history is read-your-writes
     # facts: check, expectation, history, property=read-your-writes

@@ -70,15 +70,15 @@ async def test_serializable_transactions_are_strictly_serializable(
 
     # > run strictly for 3s {
     # facts: workload=strictly
-    async with s.run(strictly, seconds=3.0) as run:
+    async with s.run(strictly, seconds=planc.quantity("3s")) as run:
         # > at 1s slow links of all of serial by 20ms for 1s
         # facts: fault=slow
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.slow(
                 planc.links_of(planc.all_of(serial)),
                 planc.quantity("20ms"),
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
@@ -88,7 +88,7 @@ async def test_serializable_transactions_are_strictly_serializable(
 
     # > expect goodput > 10/s
     # facts: expectation, measure=goodput
-    await s.expect(planc.goodput() > 10.0)
+    await s.expect(planc.goodput() > planc.quantity("10/s"))
 
     # > expect availability after heal >= 90%
     # facts: expectation, measure=availability
@@ -97,7 +97,7 @@ async def test_serializable_transactions_are_strictly_serializable(
     )
 
 
-# > scenario "snapshot isolation prevents lost updates and dirty reads bu...
+# > scenario "snapshot isolation prevents lost updates and dirty reads but allows write skew" {
 @planc.scenario(
     PLAN,
     "snapshot isolation prevents lost updates and dirty reads but allows write skew",
@@ -111,7 +111,7 @@ async def test_snapshot_isolation_prevents_lost_updates_and_dirty_reads(
 
     # > run loosely for 3s
     # facts: workload=loosely
-    async with s.run(loosely, seconds=3.0):
+    async with s.run(loosely, seconds=planc.quantity("3s")):
         pass
 
     # > expect history is snapshot-isolated

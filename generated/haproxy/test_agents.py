@@ -63,7 +63,7 @@ late_guests = planc.workload(
 )
 
 
-# > scenario "a backend with a fifth of its {resource} left gets a fifth ...
+# > scenario "a backend with a fifth of its {resource} left gets a fifth of the requests of the others" {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -105,8 +105,8 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     # > eventually within 5s lb.status.n1.weight == 20
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] == 20,
-        within=5.0,
+        planc.node(talkative, "lb")["status"]["n1"]["weight"] == 20,
+        within=planc.quantity("5s"),
     )
 
     # > run guests
@@ -137,7 +137,7 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     )
 
 
-# > scenario "a backend with no capacity left gets no requests until it r...
+# > scenario "a backend with no capacity left gets no requests until it recovers" {
 @planc.scenario(
     PLAN,
     "a backend with no capacity left gets no requests until it recovers",
@@ -159,8 +159,8 @@ async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
     # > eventually within 5s lb.status.n1.state == "DRAIN"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(talkative, "lb"))["n1"]["state"] == "DRAIN",
-        within=5.0,
+        planc.node(talkative, "lb")["status"]["n1"]["state"] == "DRAIN",
+        within=planc.quantity("5s"),
     )
 
     # > run guests
@@ -186,14 +186,14 @@ async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
         on=planc.node(talkative, "n1"),
     )
 
-    # > eventually within 5s lb.status.n1.state == "UP" and lb.status.n1.weig...
+    # > eventually within 5s lb.status.n1.state == "UP" and lb.status.n1.weight == 100
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(talkative, "lb"))["n1"]["state"] == "UP",
-            planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] == 100,
+            planc.node(talkative, "lb")["status"]["n1"]["state"] == "UP",
+            planc.node(talkative, "lb")["status"]["n1"]["weight"] == 100,
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > run late_guests
@@ -231,14 +231,14 @@ async def test_a_slow_backend_gets_fewer_requests_until_it_is_fast_again(
 
     # > run regulars for 4s {
     # facts: workload=regulars
-    async with s.run(regulars, seconds=4.0) as run:
+    async with s.run(regulars, seconds=planc.quantity("4s")) as run:
         # > at 1s eventually within 3s lb.status.n1.weight < 25
         # facts: check, expectation
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.do_eventually(
-                planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] < 25,
-                within=3.0,
+                planc.node(talkative, "lb")["status"]["n1"]["weight"] < 25,
+                within=planc.quantity("3s"),
             ),
         )
 
@@ -261,14 +261,14 @@ async def test_a_slow_backend_gets_fewer_requests_until_it_is_fast_again(
 
     # > run regulars for 6s
     # facts: workload=regulars
-    async with s.run(regulars, seconds=6.0):
+    async with s.run(regulars, seconds=planc.quantity("6s")):
         pass
 
     # > eventually within 5s lb.status.n1.weight == 100
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] == 100,
-        within=5.0,
+        planc.node(talkative, "lb")["status"]["n1"]["weight"] == 100,
+        within=planc.quantity("5s"),
     )
 
     # > run late_guests

@@ -313,7 +313,7 @@ async def test_with_least_connections_a_slow_backend_gets_fewer_requests(
     )
 
 
-# > scenario "with weighted least connections, double speed counts as muc...
+# > scenario "with weighted least connections, double speed counts as much as double weight" {
 @planc.scenario(
     PLAN,
     "with weighted least connections, double speed counts as much as double weight",
@@ -350,7 +350,7 @@ async def test_with_weighted_least_connections_double_speed_counts_as_much(
     await s.expect(share["n3"] > planc.quantity("30%"))
 
 
-# > scenario "with the less busy of two random choices, a slow backend ge...
+# > scenario "with the less busy of two random choices, a slow backend gets fewer requests but not none" {
 @planc.scenario(
     PLAN,
     "with the less busy of two random choices, a slow backend gets fewer requests but not none",
@@ -388,7 +388,7 @@ async def test_with_the_less_busy_of_two_random_choices_a_slow_backend(
     )
 
 
-# > scenario "with first available, the next backend is used only when th...
+# > scenario "with first available, the next backend is used only when the previous one is full" {
 @planc.scenario(
     PLAN,
     "with first available, the next backend is used only when the previous one is full",

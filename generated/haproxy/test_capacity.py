@@ -39,7 +39,7 @@ visitors = planc.workload(
 )
 
 
-# > scenario "with {size} backends it serves 150 requests a second, 99 % ...
+# > scenario "with {size} backends it serves 150 requests a second, 99 % of them within a second" for size in [2, 8, 32] {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -74,16 +74,16 @@ async def test_with_backends_it_serves_150_requests_a_second_99_of_them(
 
     # > run visitors for 5s
     # facts: workload=visitors
-    async with s.run(visitors, seconds=5.0):
+    async with s.run(visitors, seconds=planc.quantity("5s")):
         pass
 
     # > expect throughput > 150/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput() > 150.0)
+    await s.expect(planc.throughput() > planc.quantity("150/s"))
 
     # > expect p99 latency < 1s
     # facts: expectation, measure=latency
-    await s.expect(planc.latency("p99") < 1.0)
+    await s.expect(planc.latency("p99") < planc.quantity("1s"))
 
     # > expect error rate == 0%
     # facts: expectation, measure=error rate
@@ -106,7 +106,11 @@ async def test_its_memory_does_not_grow_with_the_number_of_distinct_pages(
 
     # > run visitors for 2s at 500/s
     # facts: workload=visitors
-    async with s.run(visitors, seconds=2.0, rate=500.0):
+    async with s.run(
+        visitors,
+        seconds=planc.quantity("2s"),
+        rate=planc.quantity("500/s"),
+    ):
         pass
 
     # > mark "warm"
@@ -114,7 +118,11 @@ async def test_its_memory_does_not_grow_with_the_number_of_distinct_pages(
 
     # > run visitors for 8s at 500/s
     # facts: workload=visitors
-    async with s.run(visitors, seconds=8.0, rate=500.0):
+    async with s.run(
+        visitors,
+        seconds=planc.quantity("8s"),
+        rate=planc.quantity("500/s"),
+    ):
         pass
 
     # > mark "end"

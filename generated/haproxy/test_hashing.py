@@ -166,8 +166,8 @@ async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -
     # > eventually within 5s lb.status.n2.state == "DOWN"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(by_uri, "lb"))["n2"]["state"] == "DOWN",
-        within=5.0,
+        planc.node(by_uri, "lb")["status"]["n2"]["state"] == "DOWN",
+        within=planc.quantity("5s"),
     )
 
     # > run pages
@@ -228,8 +228,8 @@ async def test_by_header_only_the_keys_of_a_dead_backend_move(
     # > eventually within 5s lb.status.n2.state == "DOWN"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(by_header, "lb"))["n2"]["state"] == "DOWN",
-        within=5.0,
+        planc.node(by_header, "lb")["status"]["n2"]["state"] == "DOWN",
+        within=planc.quantity("5s"),
     )
 
     # > run users
@@ -290,8 +290,8 @@ async def test_by_parameter_only_the_keys_of_a_dead_backend_move(
     # > eventually within 5s lb.status.n2.state == "DOWN"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(by_parameter, "lb"))["n2"]["state"] == "DOWN",
-        within=5.0,
+        planc.node(by_parameter, "lb")["status"]["n2"]["state"] == "DOWN",
+        within=planc.quantity("5s"),
     )
 
     # > run searches

@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "HAProxy removes unhealthy backends and restores them when they ...
+# > plan "HAProxy removes unhealthy backends and restores them when they recover" {
 PLAN = planc.plan(
     "HAProxy removes unhealthy backends and restores them when they recover",
     source="plans/haproxy/health.plan",
@@ -124,13 +124,13 @@ async def test_a_backend_that_fails_its_health_check_gets_no_request(
     # > eventually within 1s lb.status.n2.state == "DOWN"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(fair, "lb"))["n2"]["state"] == "DOWN",
-        within=1.0,
+        planc.node(fair, "lb")["status"]["n2"]["state"] == "DOWN",
+        within=planc.quantity("1s"),
     )
 
     # > run visitors for 3s
     # facts: workload=visitors
-    async with s.run(visitors, seconds=3.0):
+    async with s.run(visitors, seconds=planc.quantity("3s")):
         pass
 
     # > let share = python "balance:shares"(history)
@@ -170,8 +170,8 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
 
     # > wait until lb.status.n2.state == "DOWN" within 5s
     await s.wait_until(
-        planc.status_of(planc.node(gentle, "lb"))["n2"]["state"] == "DOWN",
-        within=5.0,
+        planc.node(gentle, "lb")["status"]["n2"]["state"] == "DOWN",
+        within=planc.quantity("5s"),
     )
 
     # > call nurse.gets_well() on n2
@@ -180,25 +180,25 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
 
     # > wait until lb.status.n2.state == "UP" within 5s
     await s.wait_until(
-        planc.status_of(planc.node(gentle, "lb"))["n2"]["state"] == "UP",
-        within=5.0,
+        planc.node(gentle, "lb")["status"]["n2"]["state"] == "UP",
+        within=planc.quantity("5s"),
     )
 
     # > run early_guests for 1s
     # facts: workload=early_guests
-    async with s.run(early_guests, seconds=1.0):
+    async with s.run(early_guests, seconds=planc.quantity("1s")):
         pass
 
     # > eventually within 10s lb.status.n2.weight == 100
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(gentle, "lb"))["n2"]["weight"] == 100,
-        within=10.0,
+        planc.node(gentle, "lb")["status"]["n2"]["weight"] == 100,
+        within=planc.quantity("10s"),
     )
 
     # > run late_guests for 2s
     # facts: workload=late_guests
-    async with s.run(late_guests, seconds=2.0):
+    async with s.run(late_guests, seconds=planc.quantity("2s")):
         pass
 
     # > let early = python "balance:shares"(history, "early_guests")
@@ -218,7 +218,7 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
     await s.expect(late["n2"] > planc.quantity("30%"))
 
 
-# > scenario "a backend is killed under load, and its requests are retrie...
+# > scenario "a backend is killed under load, and its requests are retried on others" {
 @planc.scenario(
     PLAN,
     "a backend is killed under load, and its requests are retried on others",
@@ -234,26 +234,29 @@ async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
 
     # > run lodgers for 8s {
     # facts: workload=lodgers
-    async with s.run(lodgers, seconds=8.0) as run:
+    async with s.run(lodgers, seconds=planc.quantity("8s")) as run:
         # > at 2s crash n1 for 3s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.node(patient, "n1"), seconds=3.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.node(patient, "n1"), seconds=planc.quantity("3s")),
+        )
 
         # > at 2s eventually within 3s lb.status.n1.state == "DOWN"
         # facts: check, expectation
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.do_eventually(
-                planc.status_of(planc.node(patient, "lb"))["n1"]["state"] == "DOWN",
-                within=3.0,
+                planc.node(patient, "lb")["status"]["n1"]["state"] == "DOWN",
+                within=planc.quantity("3s"),
             ),
         )
 
     # > eventually within 5s lb.status.n1.state == "UP"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(patient, "lb"))["n1"]["state"] == "UP",
-        within=5.0,
+        planc.node(patient, "lb")["status"]["n1"]["state"] == "UP",
+        within=planc.quantity("5s"),
     )
 
     # > expect error rate == 0%
@@ -261,7 +264,7 @@ async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
     await s.expect(planc.error_rate() == 0.0)
 
 
-# > scenario "a backend hangs with requests in flight, and they are retri...
+# > scenario "a backend hangs with requests in flight, and they are retried on others" {
 @planc.scenario(
     PLAN,
     "a backend hangs with requests in flight, and they are retried on others",
@@ -277,16 +280,19 @@ async def test_a_backend_hangs_with_requests_in_flight_and_they_are(
 
     # > run lodgers for 7s {
     # facts: workload=lodgers
-    async with s.run(lodgers, seconds=7.0) as run:
+    async with s.run(lodgers, seconds=planc.quantity("7s")) as run:
         # > at 1s pause n1 for 4s
         # facts: fault=pause
-        run.at(1.0, planc.pause(planc.node(patient, "n1"), seconds=4.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.pause(planc.node(patient, "n1"), seconds=planc.quantity("4s")),
+        )
 
     # > eventually within 5s lb.status.n1.state == "UP"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(patient, "lb"))["n1"]["state"] == "UP",
-        within=5.0,
+        planc.node(patient, "lb")["status"]["n1"]["state"] == "UP",
+        within=planc.quantity("5s"),
     )
 
     # > expect error rate == 0%

@@ -40,7 +40,7 @@ authors = planc.workload(
 )
 
 
-# > scenario "every node has peers and finds a value that another node st...
+# > scenario "every node has peers and finds a value that another node stored" {
 @planc.scenario(
     PLAN,
     "every node has peers and finds a value that another node stored",
@@ -56,8 +56,8 @@ async def test_every_node_has_peers_and_finds_a_value_that_another_node(
     # > eventually within 20s min(nodes(network).status.known) >= 8
     # facts: check, expectation
     await s.eventually(
-        planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
-        within=20.0,
+        planc.min_(planc.nodes_of(network)["status"]["known"]) >= 8,
+        within=planc.quantity("20s"),
     )
 
     # > call directory.write("colour", "green") on n1
@@ -96,8 +96,8 @@ async def test_stored_values_are_found_when_30_of_the_nodes_are_dead(
 
     # > wait until min(nodes(network).status.known) >= 8 within 20s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
-        within=20.0,
+        planc.min_(planc.nodes_of(network)["status"]["known"]) >= 8,
+        within=planc.quantity("20s"),
     )
 
     # > run authors

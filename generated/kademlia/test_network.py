@@ -56,8 +56,8 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
 
     # > wait until min(nodes(network).status.known) >= 8 within 20s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
-        within=20.0,
+        planc.min_(planc.nodes_of(network)["status"]["known"]) >= 8,
+        within=planc.quantity("20s"),
     )
 
     # > drop 10% on links of network
@@ -73,7 +73,7 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
     # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() < planc.quantity("10%"))
 
-    # > for number in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, ...
+    # > for number in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19] {
     for number in await s.each(
         [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19],
     ):
@@ -91,7 +91,7 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-# > scenario "every node finds stored values although every packet takes ...
+# > scenario "every node finds stored values although every packet takes 50 ms" {
 @planc.scenario(
     PLAN,
     "every node finds stored values although every packet takes 50 ms",
@@ -106,8 +106,8 @@ async def test_every_node_finds_stored_values_although_every_packet_takes(
 
     # > wait until min(nodes(network).status.known) >= 8 within 20s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
-        within=20.0,
+        planc.min_(planc.nodes_of(network)["status"]["known"]) >= 8,
+        within=planc.quantity("20s"),
     )
 
     # > call directory.write("colour", "green") on n1
@@ -148,8 +148,8 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
 
     # > wait until min(nodes(network).status.known) >= 8 within 20s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
-        within=20.0,
+        planc.min_(planc.nodes_of(network)["status"]["known"]) >= 8,
+        within=planc.quantity("20s"),
     )
 
     # > run authors
@@ -207,8 +207,8 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
     # > eventually within 40s min(nodes(network).status.far) >= 4
     # facts: check, expectation
     await s.eventually(
-        planc.min_(planc.status_of(planc.nodes_of(network))["far"]) >= 4,
-        within=40.0,
+        planc.min_(planc.nodes_of(network)["status"]["far"]) >= 4,
+        within=planc.quantity("40s"),
     )
 
     # > let morning = call directory.read("morning") on n20

@@ -44,7 +44,7 @@ crowd = planc.workload(
 )
 
 
-# > scenario "among {size} peers, one serves twenty concurrent clients at...
+# > scenario "among {size} peers, one serves twenty concurrent clients at 100 requests a second" for size in [5, 10, 20] {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -77,8 +77,8 @@ async def test_among_peers_one_serves_twenty_concurrent_clients_at_100(
 
     # > wait until min(nodes(network).status.known) >= 4 within 20s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 4,
-        within=20.0,
+        planc.min_(planc.nodes_of(network)["status"]["known"]) >= 4,
+        within=planc.quantity("20s"),
     )
 
     # > run crowd
@@ -88,7 +88,7 @@ async def test_among_peers_one_serves_twenty_concurrent_clients_at_100(
 
     # > expect throughput > 100/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput() > 100.0)
+    await s.expect(planc.throughput() > planc.quantity("100/s"))
 
     # > expect p95 latency < 500ms
     # facts: expectation, measure=latency

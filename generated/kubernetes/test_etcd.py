@@ -78,20 +78,26 @@ local_reads = planc.workload(
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 30s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("30s"),
+    )
 
     # > run registers for 8s {
     # facts: workload=registers
-    async with s.run(registers, seconds=8.0) as run:
+    async with s.run(registers, seconds=planc.quantity("8s")) as run:
         # > at 2s crash leader(store) for 3s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.leader(store), seconds=3.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("3s")),
+        )
 
     # > eventually within 30s count(leaders(store)) == 1 and ready(store)
     # facts: check, expectation
     await s.eventually(
         planc.both(planc.count(planc.leaders(store)) == 1, planc.is_ready(store)),
-        within=30.0,
+        within=planc.quantity("30s"),
     )
 
     # > expect history is linearizable
@@ -115,30 +121,41 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 30s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("30s"),
+    )
 
     # > let term = max(nodes(store).status.raftTerm)
     term = await s.fetch(
         "term",
-        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
+        planc.max_(planc.nodes_of(store)["status"]["raftTerm"]),
     )
 
     # > run registers for 10s {
     # facts: workload=registers
-    async with s.run(registers, seconds=10.0) as run:
+    async with s.run(registers, seconds=planc.quantity("10s")) as run:
         # > at 2s partition leader(store) | others for 5s
         # facts: fault=partition
-        run.at(2.0, planc.partition(planc.leader(store), planc.others(), seconds=5.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.partition(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("5s"),
+            ),
+        )
 
     # > eventually within 30s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("30s"),
+    )
 
     # > expect max(nodes(store).status.raftTerm) > term
     # facts: check, expectation
-    await s.expect(
-        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
-    )
+    await s.expect(planc.max_(planc.nodes_of(store)["status"]["raftTerm"]) > term)
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -161,19 +178,22 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
 async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 30s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("30s"),
+    )
 
     # > run registers for 8s {
     # facts: workload=registers
-    async with s.run(registers, seconds=8.0) as run:
+    async with s.run(registers, seconds=planc.quantity("8s")) as run:
         # > at 2s slow links between leader(store) and others by 100ms for 4s
         # facts: fault=slow
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.slow(
                 planc.links_between(planc.leader(store), planc.others()),
                 planc.quantity("100ms"),
-                seconds=4.0,
+                seconds=planc.quantity("4s"),
             ),
         )
 
@@ -198,18 +218,24 @@ async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
 async def test_all_pods_are_rolled_out(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 30s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("30s"),
+    )
 
     # > run registers for 60s {
     # facts: workload=registers
-    async with s.run(registers, seconds=60.0) as run:
+    async with s.run(registers, seconds=planc.quantity("60s")) as run:
         # > at 2s roll out store
         # facts: fault=rollout
-        run.at(2.0, planc.rollout(store))
+        run.at(planc.quantity("2s"), planc.rollout(store))
 
     # > eventually within 30s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("30s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -232,24 +258,30 @@ async def test_all_pods_are_rolled_out(s: planc.Scenario) -> None:
 async def test_a_pod_is_deleted_and_another_is_evicted(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) >= 1 within 30s
-    await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) >= 1,
+        within=planc.quantity("30s"),
+    )
 
     # > run registers for 40s {
     # facts: workload=registers
-    async with s.run(registers, seconds=40.0) as run:
+    async with s.run(registers, seconds=planc.quantity("40s")) as run:
         # > at 2s delete pod of n1
         # facts: fault=delete_pod
-        run.at(2.0, planc.inject("delete_pod", planc.node(store, "n1")))
+        run.at(
+            planc.quantity("2s"),
+            planc.inject("delete_pod", planc.node(store, "n1")),
+        )
 
         # > at 20s evict n2
         # facts: fault=evict
-        run.at(20.0, planc.inject("evict", planc.node(store, "n2")))
+        run.at(planc.quantity("20s"), planc.inject("evict", planc.node(store, "n2")))
 
     # > eventually within 30s count(leaders(store)) == 1 and ready(store)
     # facts: check, expectation
     await s.eventually(
         planc.both(planc.count(planc.leaders(store)) == 1, planc.is_ready(store)),
-        within=30.0,
+        within=planc.quantity("30s"),
     )
 
     # > expect history is linearizable
@@ -261,7 +293,7 @@ async def test_a_pod_is_deleted_and_another_is_evicted(s: planc.Scenario) -> Non
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-# > scenario "a partitioned member serves stale reads, and the checker de...
+# > scenario "a partitioned member serves stale reads, and the checker detects them" {
 @planc.scenario(
     PLAN,
     "a partitioned member serves stale reads, and the checker detects them",
@@ -274,25 +306,31 @@ async def test_a_partitioned_member_serves_stale_reads_and_the_checker(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 30s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=30.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("30s"),
+    )
 
     # > run local_reads for 9s {
     # facts: workload=local_reads
-    async with s.run(local_reads, seconds=9.0) as run:
+    async with s.run(local_reads, seconds=planc.quantity("9s")) as run:
         # > at 2s partition any 1 of followers(store) | others for 4s
         # facts: fault=partition
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
                 planc.others(),
-                seconds=4.0,
+                seconds=planc.quantity("4s"),
             ),
         )
 
     # > eventually within 30s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("30s"),
+    )
 
     # > expect history is not linearizable
     # facts: check, expectation, history, property=linearizable

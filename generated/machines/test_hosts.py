@@ -88,7 +88,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
 
     # > expect host.status.box == "created"
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "created")
+    await s.expect(planc.node(host, "host")["status"]["box"] == "created")
 
     # > call control.start("box")
     # facts: check
@@ -119,14 +119,14 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     # facts: check
     await s.call(hypervisor.control, "resume", "box")
 
-    # > eventually within 2s call control.look("box") has value.counted > lat...
+    # > eventually within 2s call control.look("box") has value.counted > later.counted
     # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(hypervisor.control, "look", "box"),
             planc.var("value")["counted"] > later["counted"],
         ),
-        within=2.0,
+        within=planc.quantity("2s"),
     )
 
     # > call control.stop("box")
@@ -135,7 +135,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
 
     # > expect host.status.box == "stopped"
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "stopped")
+    await s.expect(planc.node(host, "host")["status"]["box"] == "stopped")
 
     # > expect call control.resume("box") fails
     # facts: check, expectation
@@ -221,7 +221,7 @@ async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
     # facts: check
     await s.exec(planc.text("kill -9 ", box["pid"]), on=planc.node(host, "host"))
 
-    # > eventually within 5s call control.look("box") has value.crashes == 1 ...
+    # > eventually within 5s call control.look("box") has value.crashes == 1 and value.starts == 2
     # facts: check, expectation
     await s.eventually(
         planc.answers(
@@ -231,12 +231,12 @@ async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
                 planc.var("value")["starts"] == 2,
             ),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > expect host.status.box == "running"
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "running")
+    await s.expect(planc.node(host, "host")["status"]["box"] == "running")
 
 
 # > scenario "a machine is refused when the host lacks memory" {
@@ -268,7 +268,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
         may_fail=True,
     )
 
-    # > expect refused.code == 409 and refused.json.error contains "no memory...
+    # > expect refused.code == 409 and refused.json.error contains "no memory left"
     # facts: check, expectation
     await s.expect(
         planc.both(
@@ -286,7 +286,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
     await s.call(hypervisor.control, "create", "larger", 16)
 
 
-# > scenario "a machine is refused when the host lacks disk space, and le...
+# > scenario "a machine is refused when the host lacks disk space, and leaves nothing behind" {
 @planc.scenario(
     PLAN,
     "a machine is refused when the host lacks disk space, and leaves nothing behind",
@@ -320,7 +320,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
         may_fail=True,
     )
 
-    # > expect refused.code == 409 and refused.json.error contains "no disk l...
+    # > expect refused.code == 409 and refused.json.error contains "no disk left"
     # facts: check, expectation
     await s.expect(
         planc.both(
@@ -341,7 +341,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     await s.call(hypervisor.control, "start", "first")
 
 
-# > scenario "machines start quickly at a load of {load}" for load in [1/...
+# > scenario "machines start quickly at a load of {load}" for load in [1/s, 4/s, 16/s] {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -357,13 +357,16 @@ async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     units={"load": "/s"},
 )
 # ^
-@planc.for_values("load", [1.0, 4.0, 16.0])
+@planc.for_values(
+    "load",
+    [planc.quantity("1/s"), planc.quantity("4/s"), planc.quantity("16/s")],
+)
 async def test_machines_start_quickly_at_a_load_of(
     s: planc.Scenario,
     load: planc.Expr,
 ) -> None:
 
-    # > for name in ["box-0", "box-1", "box-2", "box-3", "box-4", "box-5", "b...
+    # > for name in ["box-0", "box-1", "box-2", "box-3", "box-4", "box-5", "box-6", "box-7"] {
     for name in await s.each(
         ["box-0", "box-1", "box-2", "box-3", "box-4", "box-5", "box-6", "box-7"],
     ):
@@ -381,7 +384,7 @@ async def test_machines_start_quickly_at_a_load_of(
 
     # > expect p50 latency of start < 8s
     # facts: expectation, measure=latency
-    await s.expect(planc.latency("p50", of="start") < 8.0)
+    await s.expect(planc.latency("p50", of="start") < planc.quantity("8s"))
 
 
 # > scenario "a clone starts identical and is then independent" {
@@ -460,7 +463,7 @@ async def test_repeatedly_creating_and_removing_machines_leaks_nothing(
 ) -> None:
 
     # > over 30s {
-    async with s.over(30.0) as run:
+    async with s.over(planc.quantity("30s")) as run:
         # > repeat every 1500ms {
         run.do(
             planc.repeat_every(

@@ -91,7 +91,7 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
 
     # > expect n1.status == {}
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(hosts, "n1")) == {})
+    await s.expect(planc.node(hosts, "n1")["status"] == {})
 
     # > call control.start("box") on n2
     # facts: check
@@ -112,7 +112,7 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     await s.expect(started["starts"] == 2)
 
 
-# > scenario "a {how} migration causes little guest downtime" for how in ...
+# > scenario "a {how} migration causes little guest downtime" for how in ["warm", "live"] {
 @planc.scenario(
     PLAN,
     planc.text("a ", planc.var("how"), " migration causes little guest downtime"),
@@ -174,7 +174,7 @@ async def test_a_migration_causes_little_guest_downtime(
         planc.both(after["qemu"] == "running", after["starts"] == before["starts"]),
     )
 
-    # > let stood_still = (after.at - before.at) - (after.counted - before.co...
+    # > let stood_still = (after.at - before.at) - (after.counted - before.counted)
     stood_still = await s.fetch(
         "stood_still",
         after["at"] - before["at"] - (after["counted"] - before["counted"]),
@@ -186,10 +186,10 @@ async def test_a_migration_causes_little_guest_downtime(
 
     # > expect n1.status == {}
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(hosts, "n1")) == {})
+    await s.expect(planc.node(hosts, "n1")["status"] == {})
 
 
-# > scenario "a slow network does not increase the downtime of a migratio...
+# > scenario "a slow network does not increase the downtime of a migration" {
 @planc.scenario(
     PLAN,
     "a slow network does not increase the downtime of a migration",
@@ -262,7 +262,7 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     )
 
 
-# > scenario "when the destination dies during a migration, the machine s...
+# > scenario "when the destination dies during a migration, the machine stays on the source" {
 @planc.scenario(
     PLAN,
     "when the destination dies during a migration, the machine stays on the source",
@@ -294,7 +294,7 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
     )
 
     # > over 10s {
-    async with s.over(10.0) as run:
+    async with s.over(planc.quantity("10s")) as run:
         # > at 0s expect call control.migrate("box", "live", "n2") on n1 fails
         # facts: check, expectation
         run.at(
@@ -315,7 +315,7 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
 
         # > at 3s crash n2
         # facts: fault=crash
-        run.at(3.0, planc.crash(planc.node(hosts, "n2")))
+        run.at(planc.quantity("3s"), planc.crash(planc.node(hosts, "n2")))
 
     # > let box = call control.look("box") on n1
     # facts: check
@@ -342,7 +342,7 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
                 planc.text(planc.url(planc.node(hosts, "n2"), "http"), "/machines"),
             ),
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > call control.migrate("box", "live", "n2") on n1

@@ -55,7 +55,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
 
     # > expect host.box.status.state == "created"
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(host, "box"))["state"] == "created")
+    await s.expect(planc.node(host, "box")["status"]["state"] == "created")
 
     # > call control.start("box")
     # facts: check
@@ -64,8 +64,8 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     # > eventually within 2s host.box.status.state == "running"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(host, "box"))["state"] == "running",
-        within=2.0,
+        planc.node(host, "box")["status"]["state"] == "running",
+        within=planc.quantity("2s"),
     )
 
     # > call control.pause("box")
@@ -75,8 +75,8 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     # > eventually within 2s host.box.status.state == "paused"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(host, "box"))["state"] == "paused",
-        within=2.0,
+        planc.node(host, "box")["status"]["state"] == "paused",
+        within=planc.quantity("2s"),
     )
 
     # > call control.resume("box")
@@ -86,8 +86,8 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     # > eventually within 2s host.box.status.state == "running"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(host, "box"))["state"] == "running",
-        within=2.0,
+        planc.node(host, "box")["status"]["state"] == "running",
+        within=planc.quantity("2s"),
     )
 
     # > call control.stop("box")
@@ -97,8 +97,8 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     # > eventually within 2s host.box.status.state == "stopped"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(host, "box"))["state"] == "stopped",
-        within=2.0,
+        planc.node(host, "box")["status"]["state"] == "stopped",
+        within=planc.quantity("2s"),
     )
 
 

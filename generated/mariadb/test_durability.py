@@ -31,7 +31,7 @@ traffic = planc.workload(
     on=db,
     client=mariadb.registers,
     clients=6,
-    rate=200.0,
+    rate=planc.quantity("200/s"),
     mix={
         "read": 0.5,
         "write": 0.5,
@@ -57,10 +57,13 @@ async def test_writes_survive_a_crash(s: planc.Scenario) -> None:
 
     # > run traffic for 5s {
     # facts: workload=traffic
-    async with s.run(traffic, seconds=5.0) as run:
+    async with s.run(traffic, seconds=planc.quantity("5s")) as run:
         # > at 2s crash n1 for 500ms
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
+        )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable

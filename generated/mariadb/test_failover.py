@@ -20,7 +20,7 @@ PLAN = planc.plan(
 mariadb = planc.library("@planc/mariadb.plan")
 
 
-# > scenario "control: a semi-synchronous replica has every acknowledged ...
+# > scenario "control: a semi-synchronous replica has every acknowledged write" {
 @planc.scenario(
     PLAN,
     "control: a semi-synchronous replica has every acknowledged write",
@@ -47,34 +47,32 @@ async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
 
     # > run mariadb_load for 8s {
     # facts: workload=mariadb_load
-    async with s.run(mariadb.mariadb_load, seconds=8.0) as run:
+    async with s.run(mariadb.mariadb_load, seconds=planc.quantity("8s")) as run:
         # > at 2s partition n1 | n2 for 3s
         # facts: fault=partition
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.partition(
                 planc.node(mariadb_nodes, "n1"),
                 planc.node(mariadb_nodes, "n2"),
-                seconds=3.0,
+                seconds=planc.quantity("3s"),
             ),
         )
 
         # > at 3s crash n1
         # facts: fault=crash
-        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
+        run.at(planc.quantity("3s"), planc.crash(planc.node(mariadb_nodes, "n1")))
 
         # > at 4s call admin.promote() on n2
         # facts: check
         run.at(
-            4.0,
+            planc.quantity("4s"),
             planc.do_call(mariadb.admin, "promote", on=planc.node(mariadb_nodes, "n2")),
         )
 
     # > expect n2.status.role == "primary"
     # facts: check, expectation
-    await s.expect(
-        planc.status_of(planc.node(mariadb_nodes, "n2"))["role"] == "primary",
-    )
+    await s.expect(planc.node(mariadb_nodes, "n2")["status"]["role"] == "primary")
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation
@@ -107,26 +105,26 @@ async def test_an_asynchronous_replica_loses_acknowledged_writes(
 
     # > run mariadb_load for 8s {
     # facts: workload=mariadb_load
-    async with s.run(mariadb.mariadb_load, seconds=8.0) as run:
+    async with s.run(mariadb.mariadb_load, seconds=planc.quantity("8s")) as run:
         # > at 2s partition n1 | n2 for 3s
         # facts: fault=partition
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.partition(
                 planc.node(mariadb_nodes, "n1"),
                 planc.node(mariadb_nodes, "n2"),
-                seconds=3.0,
+                seconds=planc.quantity("3s"),
             ),
         )
 
         # > at 3s crash n1
         # facts: fault=crash
-        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
+        run.at(planc.quantity("3s"), planc.crash(planc.node(mariadb_nodes, "n1")))
 
         # > at 4s call admin.promote() on n2
         # facts: check
         run.at(
-            4.0,
+            planc.quantity("4s"),
             planc.do_call(mariadb.admin, "promote", on=planc.node(mariadb_nodes, "n2")),
         )
 

@@ -80,7 +80,7 @@ async def test_gets(
     await s.expect(reply["code"] == status)
 
 
-# > scenario "an unexpected error gets 500 and a Redis outage gets 503, w...
+# > scenario "an unexpected error gets 500 and a Redis outage gets 503, without internal details" {
 @planc.scenario(
     PLAN,
     "an unexpected error gets 500 and a Redis outage gets 503, without internal details",
@@ -109,7 +109,7 @@ async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
     # facts: check, expectation
     await s.expect(odd["code"] == 500)
 
-    # > expect odd.json == { error: "this should not happen, and is in our lo...
+    # > expect odd.json == { error: "this should not happen, and is in our log" }
     # facts: check, expectation
     await s.expect(
         odd["json"] == {"error": "this should not happen, and is in our log"},
@@ -157,7 +157,7 @@ async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
         set={"most_asked": 0},
     )
 
-    # > let reply = http POST "{url(gate, http)}/enqueue" json { topic: "work...
+    # > let reply = http POST "{url(gate, http)}/enqueue" json { topic: "work", task: { do: "echo" } }
     # facts: check
     reply = await s.http(
         "POST",
@@ -174,7 +174,7 @@ async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
 
     # > expect gate.status.open == 0
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] == 0)
+    await s.expect(planc.node(mesh, "gate")["status"]["open"] == 0)
 
 
 # > scenario "paginated results contain each result once" {
@@ -201,8 +201,8 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
     # > eventually within 5s gate.status.done == 5
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate"))["done"] == 5,
-        within=5.0,
+        planc.node(mesh, "gate")["status"]["done"] == 5,
+        within=planc.quantity("5s"),
     )
 
     # > let first_page = http GET "{url(gate, http)}/results?topic=work&count=3"
@@ -216,7 +216,7 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
         may_fail=True,
     )
 
-    # > let second_page = http GET "{url(gate, http)}/results?topic=work&coun...
+    # > let second_page = http GET "{url(gate, http)}/results?topic=work&count=3&after={first_page.json.after}"
     # facts: check
     second_page = await s.http(
         "GET",
@@ -278,5 +278,5 @@ async def test_agents_are_listed_only_while_they_are_alive(s: planc.Scenario) ->
     # facts: check, expectation
     await s.eventually(
         planc.answers(planc.do_call(mesh_2.desk, "agents"), planc.var("value") == {}),
-        within=3.0,
+        within=planc.quantity("3s"),
     )

@@ -91,8 +91,8 @@ async def test_tasks_of_a_hundred_kilobytes_arrive_intact(s: planc.Scenario) -> 
     # > eventually within 20s gate1.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
-        within=20.0,
+        planc.node(mesh, "gate1")["status"]["open"] == 0,
+        within=planc.quantity("20s"),
     )
 
     # > expect history is exactly-once
@@ -100,7 +100,7 @@ async def test_tasks_of_a_hundred_kilobytes_arrive_intact(s: planc.Scenario) -> 
     await s.expect(planc.history().is_("exactly-once"))
 
 
-# > scenario "tasks of fifty concurrent clients complete and get unique i...
+# > scenario "tasks of fifty concurrent clients complete and get unique ids" {
 @planc.scenario(
     PLAN,
     "tasks of fifty concurrent clients complete and get unique ids",
@@ -122,8 +122,8 @@ async def test_tasks_of_fifty_concurrent_clients_complete_and_get_unique(
     # > eventually within 30s gate1.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
-        within=30.0,
+        planc.node(mesh, "gate1")["status"]["open"] == 0,
+        within=planc.quantity("30s"),
     )
 
     # > expect history is unique-ids
@@ -139,7 +139,7 @@ async def test_tasks_of_fifty_concurrent_clients_complete_and_get_unique(
     await s.expect(planc.error_rate() == 0.0)
 
 
-# > scenario "tasks that cannot complete in time are refused on submissio...
+# > scenario "tasks that cannot complete in time are refused on submission" {
 @planc.scenario(
     PLAN,
     "tasks that cannot complete in time are refused on submission",
@@ -171,8 +171,8 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     # facts: check, expectation
     await s.expect(
         planc.both(
-            planc.status_of(planc.node(mesh, "gate1"))["open"] >= 40,
-            planc.status_of(planc.node(mesh, "gate1"))["open"] <= 45,
+            planc.node(mesh, "gate1")["status"]["open"] >= 40,
+            planc.node(mesh, "gate1")["status"]["open"] <= 45,
         ),
     )
 
@@ -191,8 +191,8 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     # > eventually within 20s gate1.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
-        within=20.0,
+        planc.node(mesh, "gate1")["status"]["open"] == 0,
+        within=planc.quantity("20s"),
     )
 
     # > expect history is exactly-once
@@ -225,22 +225,22 @@ async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
 
     # > run steady for 5s
     # facts: workload=steady
-    async with s.run(steady, seconds=5.0):
+    async with s.run(steady, seconds=planc.quantity("5s")):
         pass
 
     # > eventually within 5s gate1.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
-        within=5.0,
+        planc.node(mesh, "gate1")["status"]["open"] == 0,
+        within=planc.quantity("5s"),
     )
 
     # > expect gate1.status.done >= 80 and gate1.status.done <= 124
     # facts: check, expectation
     await s.expect(
         planc.both(
-            planc.status_of(planc.node(mesh, "gate1"))["done"] >= 80,
-            planc.status_of(planc.node(mesh, "gate1"))["done"] <= 124,
+            planc.node(mesh, "gate1")["status"]["done"] >= 80,
+            planc.node(mesh, "gate1")["status"]["done"] <= 124,
         ),
     )
 
@@ -249,7 +249,7 @@ async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
     await s.expect(planc.history().is_("exactly-once"))
 
 
-# > scenario "a full Redis refuses new tasks, keeps existing ones, and re...
+# > scenario "a full Redis refuses new tasks, keeps existing ones, and recovers when memory is freed" {
 @planc.scenario(
     PLAN,
     "a full Redis refuses new tasks, keeps existing ones, and recovers when memory is freed",
@@ -266,11 +266,11 @@ async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
 
     # > run steady for 7s {
     # facts: workload=steady
-    async with s.run(steady, seconds=7.0) as run:
+    async with s.run(steady, seconds=planc.quantity("7s")) as run:
         # > at 2s call operator.limit_memory("1mb") on redis
         # facts: check
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.do_call(
                 mesh_2.operator,
                 "limit_memory",
@@ -282,7 +282,7 @@ async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
         # > at 4s call operator.limit_memory("64mb") on redis
         # facts: check
         run.at(
-            4.0,
+            planc.quantity("4s"),
             planc.do_call(
                 mesh_2.operator,
                 "limit_memory",
@@ -294,8 +294,8 @@ async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
     # > eventually within 20s gate1.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
-        within=20.0,
+        planc.node(mesh, "gate1")["status"]["open"] == 0,
+        within=planc.quantity("20s"),
     )
 
     # > expect availability < 100%

@@ -63,24 +63,33 @@ async def test_killing_agents_loses_no_task(s: planc.Scenario) -> None:
 
     # > run tasks for 6s {
     # facts: workload=tasks
-    async with s.run(tasks, seconds=6.0) as run:
+    async with s.run(tasks, seconds=planc.quantity("6s")) as run:
         # > at 1s crash a1 for 2s
         # facts: fault=crash
-        run.at(1.0, planc.crash(planc.node(mesh, "a1"), seconds=2.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.crash(planc.node(mesh, "a1"), seconds=planc.quantity("2s")),
+        )
 
         # > at 2s crash a2 for 2s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.node(mesh, "a2"), seconds=2.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.node(mesh, "a2"), seconds=planc.quantity("2s")),
+        )
 
         # > at 3s crash a3 for 2s
         # facts: fault=crash
-        run.at(3.0, planc.crash(planc.node(mesh, "a3"), seconds=2.0))
+        run.at(
+            planc.quantity("3s"),
+            planc.crash(planc.node(mesh, "a3"), seconds=planc.quantity("2s")),
+        )
 
     # > eventually within 15s gate.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
-        within=15.0,
+        planc.node(mesh, "gate")["status"]["open"] == 0,
+        within=planc.quantity("15s"),
     )
 
     # > expect history is exactly-once
@@ -104,33 +113,33 @@ async def test_a_task_that_was_delivered_to_two_agents_has_one_result(
 
     # > run fewer_tasks for 8s {
     # facts: workload=fewer_tasks
-    async with s.run(fewer_tasks, seconds=8.0) as run:
+    async with s.run(fewer_tasks, seconds=planc.quantity("8s")) as run:
         # > at 1s pause a1 for 1500ms
         # facts: fault=pause
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.pause(planc.node(mesh, "a1"), seconds=planc.quantity("1500ms")),
         )
 
         # > at 3s pause a2 for 1500ms
         # facts: fault=pause
         run.at(
-            3.0,
+            planc.quantity("3s"),
             planc.pause(planc.node(mesh, "a2"), seconds=planc.quantity("1500ms")),
         )
 
         # > at 5s pause a3 for 1500ms
         # facts: fault=pause
         run.at(
-            5.0,
+            planc.quantity("5s"),
             planc.pause(planc.node(mesh, "a3"), seconds=planc.quantity("1500ms")),
         )
 
     # > eventually within 15s gate.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
-        within=15.0,
+        planc.node(mesh, "gate")["status"]["open"] == 0,
+        within=planc.quantity("15s"),
     )
 
     # > expect history is exactly-once
@@ -166,7 +175,7 @@ async def test_tasks_wait_for_hours_until_an_agent_processes_them(
 
     # > run tasks for 2s
     # facts: workload=tasks
-    async with s.run(tasks, seconds=2.0):
+    async with s.run(tasks, seconds=planc.quantity("2s")):
         pass
 
     # > start a1
@@ -176,8 +185,8 @@ async def test_tasks_wait_for_hours_until_an_agent_processes_them(
     # > eventually within 15s gate.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
-        within=15.0,
+        planc.node(mesh, "gate")["status"]["open"] == 0,
+        within=planc.quantity("15s"),
     )
 
     # > expect history is exactly-once
@@ -201,34 +210,37 @@ async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
 
     # > run fewer_tasks for 16s {
     # facts: workload=fewer_tasks
-    async with s.run(fewer_tasks, seconds=16.0) as run:
+    async with s.run(fewer_tasks, seconds=planc.quantity("16s")) as run:
         # > at 1s crash redis for 500ms
         # facts: fault=crash
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.crash(planc.node(mesh, "redis"), seconds=planc.quantity("500ms")),
         )
 
         # > at 3s drop 25% on links of redis for 3s
         # facts: fault=drop
         run.at(
-            3.0,
+            planc.quantity("3s"),
             planc.drop(
                 planc.links_of(planc.node(mesh, "redis")),
                 planc.quantity("25%"),
-                seconds=3.0,
+                seconds=planc.quantity("3s"),
             ),
         )
 
         # > at 7s crash redis for 4s
         # facts: fault=crash
-        run.at(7.0, planc.crash(planc.node(mesh, "redis"), seconds=4.0))
+        run.at(
+            planc.quantity("7s"),
+            planc.crash(planc.node(mesh, "redis"), seconds=planc.quantity("4s")),
+        )
 
     # > eventually within 20s gate.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
-        within=20.0,
+        planc.node(mesh, "gate")["status"]["open"] == 0,
+        within=planc.quantity("20s"),
     )
 
     # > expect history is exactly-once
@@ -237,10 +249,10 @@ async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
 
     # > expect recovery after each fault < 6s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 6.0)
+    await s.expect(planc.recovery() < planc.quantity("6s"))
 
 
-# > scenario "a command that times out on a slow Redis is not executed tw...
+# > scenario "a command that times out on a slow Redis is not executed twice" {
 @planc.scenario(
     PLAN,
     "a command that times out on a slow Redis is not executed twice",
@@ -256,7 +268,7 @@ async def test_a_command_that_times_out_on_a_slow_redis_is_not_executed(
 
     # > run fewer_tasks for 12s {
     # facts: workload=fewer_tasks
-    async with s.run(fewer_tasks, seconds=12.0) as run:
+    async with s.run(fewer_tasks, seconds=planc.quantity("12s")) as run:
         # > slow links of redis by 100ms +/- 50ms
         # facts: fault=slow
         run.do(
@@ -270,22 +282,22 @@ async def test_a_command_that_times_out_on_a_slow_redis_is_not_executed(
         # > at 2s pause redis for 2500ms
         # facts: fault=pause
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.pause(planc.node(mesh, "redis"), seconds=planc.quantity("2500ms")),
         )
 
         # > at 7s pause redis for 2500ms
         # facts: fault=pause
         run.at(
-            7.0,
+            planc.quantity("7s"),
             planc.pause(planc.node(mesh, "redis"), seconds=planc.quantity("2500ms")),
         )
 
     # > eventually within 20s gate.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
-        within=20.0,
+        planc.node(mesh, "gate")["status"]["open"] == 0,
+        within=planc.quantity("20s"),
     )
 
     # > expect history is exactly-once

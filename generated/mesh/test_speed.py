@@ -38,7 +38,7 @@ one = planc.workload(
     on=mesh,
     client=mesh_2.desk,
     clients=1,
-    rate=100.0,
+    rate=planc.quantity("100/s"),
     mix={"add": 1.0},
 )
 
@@ -48,7 +48,7 @@ ten = planc.workload(
     on=mesh,
     client=mesh_2.desk,
     clients=10,
-    rate=200.0,
+    rate=planc.quantity("200/s"),
     mix={"add": 1.0},
 )
 
@@ -64,7 +64,7 @@ letters = planc.workload(
 )
 
 
-# > scenario "a hundred tasks a second from one client, two hundred from ...
+# > scenario "a hundred tasks a second from one client, two hundred from ten" {
 @planc.scenario(
     PLAN,
     "a hundred tasks a second from one client, two hundred from ten",
@@ -83,7 +83,7 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
 
     # > run one for 3s
     # facts: workload=one
-    async with s.run(one, seconds=3.0):
+    async with s.run(one, seconds=planc.quantity("3s")):
         pass
 
     # > mark "ten"
@@ -91,7 +91,7 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
 
     # > run ten for 3s
     # facts: workload=ten
-    async with s.run(ten, seconds=3.0):
+    async with s.run(ten, seconds=planc.quantity("3s")):
         pass
 
     # > mark "end"
@@ -100,13 +100,21 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     # > expect throughput on one between "one" and "ten" >= 95/s
     # facts: expectation, measure=throughput
     await s.expect(
-        planc.throughput(on=one, window=planc.between_marks("one", "ten")) >= 95.0,
+        planc.throughput(
+            on=one,
+            window=planc.between_marks("one", "ten"),
+        )
+        >= planc.quantity("95/s"),
     )
 
     # > expect throughput on ten between "ten" and "end" >= 190/s
     # facts: expectation, measure=throughput
     await s.expect(
-        planc.throughput(on=ten, window=planc.between_marks("ten", "end")) >= 190.0,
+        planc.throughput(
+            on=ten,
+            window=planc.between_marks("ten", "end"),
+        )
+        >= planc.quantity("190/s"),
     )
 
     # > expect mean latency < 100ms
@@ -120,8 +128,8 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     # > eventually within 5s gate.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
-        within=5.0,
+        planc.node(mesh, "gate")["status"]["open"] == 0,
+        within=planc.quantity("5s"),
     )
 
 
@@ -149,16 +157,16 @@ async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
 
     # > run ten for 15s at 50/s
     # facts: workload=ten
-    async with s.run(ten, seconds=15.0, rate=50.0):
+    async with s.run(ten, seconds=planc.quantity("15s"), rate=planc.quantity("50/s")):
         pass
 
     # > expect gate.status.open < 50
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] < 50)
+    await s.expect(planc.node(mesh, "gate")["status"]["open"] < 50)
 
     # > expect throughput >= 48/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput() >= 48.0)
+    await s.expect(planc.throughput() >= planc.quantity("48/s"))
 
     # > expect error rate < 1%
     # facts: expectation, measure=error rate
@@ -182,8 +190,8 @@ async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
     # facts: workload=letters
     async with s.run(
         letters,
-        until=planc.status_of(planc.node(mesh, "gate"))["done"] > 200,
-        seconds=30.0,
+        until=planc.node(mesh, "gate")["status"]["done"] > 200,
+        seconds=planc.quantity("30s"),
     ):
         pass
 
@@ -194,15 +202,15 @@ async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
     # facts: workload=letters
     async with s.run(
         letters,
-        until=planc.status_of(planc.node(mesh, "gate"))["done"] > 800,
-        seconds=60.0,
+        until=planc.node(mesh, "gate")["status"]["done"] > 800,
+        seconds=planc.quantity("60s"),
     ):
         pass
 
     # > mark "end"
     s.mark("end")
 
-    # > expect memory growth of a1, a2, a3, a4, gate between "warm" and "end"...
+    # > expect memory growth of a1, a2, a3, a4, gate between "warm" and "end" < 3MiB
     # facts: expectation, measure=memory growth
     await s.expect(
         planc.memory_growth(

@@ -74,8 +74,8 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
     # > eventually within 5s gate.status == { open: 0, done: 1, dead: 0 }
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(late, "gate")) == {"open": 0, "done": 1, "dead": 0},
-        within=5.0,
+        planc.node(late, "gate")["status"] == {"open": 0, "done": 1, "dead": 0},
+        within=planc.quantity("5s"),
     )
 
     # > let results = call desk.results()
@@ -92,7 +92,7 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
     )
 
 
-# > scenario "three agents share the tasks, and no task goes to two of th...
+# > scenario "three agents share the tasks, and no task goes to two of them" {
 @planc.scenario(
     PLAN,
     "three agents share the tasks, and no task goes to two of them",
@@ -108,28 +108,28 @@ async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
 
     # > run tasks for 4s
     # facts: workload=tasks
-    async with s.run(tasks, seconds=4.0):
+    async with s.run(tasks, seconds=planc.quantity("4s")):
         pass
 
     # > eventually within 10s gate.status.open == 0
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
-        within=10.0,
+        planc.node(mesh, "gate")["status"]["open"] == 0,
+        within=planc.quantity("10s"),
     )
 
     # > expect history is exactly-once
     # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
-    # > eventually within 2s call desk.agents() has value.a1 + value.a2 + val...
+    # > eventually within 2s call desk.agents() has value.a1 + value.a2 + value.a3 == gate.status.done
     # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
-            planc.var("value")["a1"] + planc.var("value")["a2"] + planc.var("value")["a3"] == planc.status_of(planc.node(mesh, "gate"))["done"],
+            planc.var("value")["a1"] + planc.var("value")["a2"] + planc.var("value")["a3"] == planc.node(mesh, "gate")["status"]["done"],
         ),
-        within=2.0,
+        within=planc.quantity("2s"),
     )  # fmt: skip
 
     # > let taken = call desk.agents()
@@ -141,7 +141,7 @@ async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
     await s.expect(planc.min_(taken["a1"], taken["a2"], taken["a3"]) > 20)
 
 
-# > scenario "a task that fails three times goes to the dead-letter strea...
+# > scenario "a task that fails three times goes to the dead-letter stream with its reason" {
 @planc.scenario(
     PLAN,
     "a task that fails three times goes to the dead-letter stream with its reason",
@@ -170,8 +170,8 @@ async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
     # > eventually within 10s gate.status == { open: 0, done: 1, dead: 1 }
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(mesh, "gate")) == {"open": 0, "done": 1, "dead": 1},
-        within=10.0,
+        planc.node(mesh, "gate")["status"] == {"open": 0, "done": 1, "dead": 1},
+        within=planc.quantity("10s"),
     )
 
     # > let letters = call desk.letters()
@@ -230,5 +230,5 @@ async def test_an_agent_finishes_its_current_task_on_graceful_shutdown(
     # > expect gate.status == { open: 0, done: 3, dead: 0 }
     # facts: check, expectation
     await s.expect(
-        planc.status_of(planc.node(mesh, "gate")) == {"open": 0, "done": 3, "dead": 0},
+        planc.node(mesh, "gate")["status"] == {"open": 0, "done": 3, "dead": 0},
     )

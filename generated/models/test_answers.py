@@ -62,19 +62,25 @@ async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> N
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > run askers for 6s {
     # facts: workload=askers
-    async with s.run(askers, seconds=6.0) as run:
+    async with s.run(askers, seconds=planc.quantity("6s")) as run:
         # > at 2s crash w1 for 2s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.node(farm, "w1"), seconds=2.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.node(farm, "w1"), seconds=planc.quantity("2s")),
+        )
 
         # > at 4s crash w2 for 2s
         # facts: fault=crash
-        run.at(4.0, planc.crash(planc.node(farm, "w2"), seconds=2.0))
+        run.at(
+            planc.quantity("4s"),
+            planc.crash(planc.node(farm, "w2"), seconds=planc.quantity("2s")),
+        )
 
     # > expect error rate == 0%
     # facts: expectation, measure=error rate
@@ -109,19 +115,25 @@ async def test_the_metrics_agree_with_what_the_clients_observed(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > run askers for 4s {
     # facts: workload=askers
-    async with s.run(askers, seconds=4.0) as run:
+    async with s.run(askers, seconds=planc.quantity("4s")) as run:
         # > at 1s crash w1 for 1s
         # facts: fault=crash
-        run.at(1.0, planc.crash(planc.node(farm, "w1"), seconds=1.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.crash(planc.node(farm, "w1"), seconds=planc.quantity("1s")),
+        )
 
         # > at 3s crash w2 for 1s
         # facts: fault=crash
-        run.at(3.0, planc.crash(planc.node(farm, "w2"), seconds=1.0))
+        run.at(
+            planc.quantity("3s"),
+            planc.crash(planc.node(farm, "w2"), seconds=planc.quantity("1s")),
+        )
 
     # > let seen = python "counted:outcomes"(history)
     # facts: check, history, python
@@ -166,20 +178,23 @@ async def test_settings_change_under_load_and_no_request_is_lost(
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > run askers for 6s {
     # facts: workload=askers
-    async with s.run(askers, seconds=6.0) as run:
+    async with s.run(askers, seconds=planc.quantity("6s")) as run:
         # > at 2s call library.configure({ copies: 3 })
         # facts: check
-        run.at(2.0, planc.do_call(models.library, "configure", {"copies": 3}))
+        run.at(
+            planc.quantity("2s"),
+            planc.do_call(models.library, "configure", {"copies": 3}),
+        )
 
         # > at 4s call library.configure({ copies: 3, patience: 0.5 })
         # facts: check
         run.at(
-            4.0,
+            planc.quantity("4s"),
             planc.do_call(models.library, "configure", {"copies": 3, "patience": 0.5}),
         )
 

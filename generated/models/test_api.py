@@ -43,7 +43,7 @@ settings = planc.let(
 )
 
 
-# > scenario "invalid settings are refused with a clear message and chang...
+# > scenario "invalid settings are refused with a clear message and change nothing" {
 @planc.scenario(
     PLAN,
     "invalid settings are refused with a clear message and change nothing",
@@ -129,7 +129,7 @@ async def test_a_v1_client_works_against_the_v2_server(s: planc.Scenario) -> Non
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > expect call old_reader.size("poems") has value == len(poem)
@@ -178,7 +178,7 @@ async def test_a_user_queries_a_model_on_its_web_page(s: planc.Scenario) -> None
             planc.do_call(models.library, "look", "poems"),
             planc.var("value")["copies"] == 2,
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > let shown = python "browser:asks"(url(head, api), "midnight")

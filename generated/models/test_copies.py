@@ -60,13 +60,13 @@ async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
             # facts: check
             planc.do_call(models.library, "store", "raven", poem),
             # > wait 1s
-            planc.do_wait(1.0),
+            planc.do_wait(planc.quantity("1s")),
         ),
     )
 
     # > crash w1 for 1s
     # facts: fault=crash
-    await s.do(planc.crash(planc.node(farm, "w1"), seconds=1.0))
+    await s.do(planc.crash(planc.node(farm, "w1"), seconds=planc.quantity("1s")))
 
     # > eventually within 20s call library.look("raven") has value.copies == 2
     # facts: check, expectation
@@ -75,14 +75,12 @@ async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
             planc.do_call(models.library, "look", "raven"),
             planc.var("value")["copies"] == 2,
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > expect head.status.sent < 2.2 * len(poem)
     # facts: check, expectation
-    await s.expect(
-        planc.status_of(planc.node(farm, "head"))["sent"] < 2.2 * planc.len_(poem),
-    )
+    await s.expect(planc.node(farm, "head")["status"]["sent"] < 2.2 * planc.len_(poem))
 
 
 # > scenario "a replica is complete again after a power loss" {
@@ -117,11 +115,13 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
     )
 
     # > wait 1s
-    await s.wait(1.0)
+    await s.wait(planc.quantity("1s"))
 
     # > lose unsynced writes of w1 for 1s
     # facts: fault=lose_unsynced
-    await s.do(planc.lose_unsynced(planc.node(farm, "w1"), seconds=1.0))
+    await s.do(
+        planc.lose_unsynced(planc.node(farm, "w1"), seconds=planc.quantity("1s")),
+    )
 
     # > eventually within 20s call library.look("raven") has value.copies == 2
     # facts: check, expectation
@@ -130,14 +130,14 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
             planc.do_call(models.library, "look", "raven"),
             planc.var("value")["copies"] == 2,
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > for one in [w1, w2] {
     for one in await s.each(
         planc.items([planc.node(farm, "w1"), planc.node(farm, "w2")]),
     ):
-        # > expect http GET "{url(one, work)}/models/raven" has json.sha256 == mo...
+        # > expect http GET "{url(one, work)}/models/raven" has json.sha256 == model.sha256
         # facts: check, expectation
         await s.expect(
             planc.answers(
@@ -150,7 +150,7 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
         )
 
 
-# > scenario "models are placed by capacity, and those of a lost worker m...
+# > scenario "models are placed by capacity, and those of a lost worker move to others" {
 @planc.scenario(
     PLAN,
     "models are placed by capacity, and those of a lost worker move to others",
@@ -196,7 +196,7 @@ async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(
                 planc.do_call(models.library, "look", name),
                 planc.var("value")["copies"] == 2,
             ),
-            within=5.0,
+            within=planc.quantity("5s"),
         )
 
     # > crash w4 for good
@@ -205,8 +205,8 @@ async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(
 
     # > wait until head.status.alive == 3 within 5s
     await s.wait_until(
-        planc.status_of(planc.node(farm, "head"))["alive"] == 3,
-        within=5.0,
+        planc.node(farm, "head")["status"]["alive"] == 3,
+        within=planc.quantity("5s"),
     )
 
     # > for name in ["raven", "lenore", "bells"] {
@@ -218,5 +218,5 @@ async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(
                 planc.do_call(models.library, "look", name),
                 planc.var("value")["copies"] == 2,
             ),
-            within=10.0,
+            within=planc.quantity("10s"),
         )

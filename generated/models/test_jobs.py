@@ -28,7 +28,7 @@ farm = planc.cluster(
 )
 
 
-# > scenario "a job resumes after a coordinator crash, and no step runs t...
+# > scenario "a job resumes after a coordinator crash, and no step runs twice" {
 @planc.scenario(
     PLAN,
     "a job resumes after a coordinator crash, and no step runs twice",
@@ -45,7 +45,7 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
     # facts: check
     pass_ = await s.call(models.office, "login", "ann", may_fail=True)
 
-    # > let job = call office.submit(pass, ["fetch", "train", "test", "publis...
+    # > let job = call office.submit(pass, ["fetch", "train", "test", "publish"])
     # facts: check
     job = await s.call(
         models.office,
@@ -61,21 +61,21 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["done"] == 1,
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > crash head for 500ms
     # facts: fault=crash
     await s.do(planc.crash(planc.node(farm, "head"), seconds=planc.quantity("500ms")))
 
-    # > eventually within 10s call office.look(pass, job) has value.state == ...
+    # > eventually within 10s call office.look(pass, job) has value.state == "done"
     # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["state"] == "done",
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > for one in [w1, w2, w3] {
@@ -94,7 +94,7 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
         )
 
 
-# > scenario "a user logs in, submits a job, watches it, and returns afte...
+# > scenario "a user logs in, submits a job, watches it, and returns after a crash" {
 @planc.scenario(
     PLAN,
     "a user logs in, submits a job, watches it, and returns after a crash",
@@ -130,14 +130,14 @@ async def test_a_user_logs_in_submits_a_job_watches_it_and_returns_after_a(
         may_fail=True,
     )
 
-    # > eventually within 5s call office.look(pass, job) has value.state == "...
+    # > eventually within 5s call office.look(pass, job) has value.state == "running"
     # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["state"] == "running",
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > crash head, w1 for 500ms
@@ -149,22 +149,22 @@ async def test_a_user_logs_in_submits_a_job_watches_it_and_returns_after_a(
         ),
     )
 
-    # > eventually within 10s call office.look(pass, job) has value.state == ...
+    # > eventually within 10s call office.look(pass, job) has value.state == "done"
     # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
             planc.var("value")["state"] == "done",
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
-    # > eventually within 5s call library.answer("poems", "midnight") has val...
+    # > eventually within 5s call library.answer("poems", "midnight") has value == 84
     # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(models.library, "answer", "poems", "midnight"),
             planc.var("value") == 84,
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )

@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "Features are sharded across workers, and few move when a worker...
+# > plan "Features are sharded across workers, and few move when a worker joins" {
 PLAN = planc.plan(
     "Features are sharded across workers, and few move when a worker joins",
     source="plans/models/shares.plan",

@@ -53,19 +53,25 @@ async def test_retained_messages_survive_a_reload_and_a_crash(
 
     # > run sensors for 4s {
     # facts: host program, workload=sensors
-    async with s.run(sensors, seconds=4.0) as run:
+    async with s.run(sensors, seconds=planc.quantity("4s")) as run:
         # > at 2s send HUP to n1
         # facts: fault=signal
-        run.at(2.0, planc.inject("signal", planc.node(broker, "n1"), "HUP"))
+        run.at(
+            planc.quantity("2s"),
+            planc.inject("signal", planc.node(broker, "n1"), "HUP"),
+        )
 
     # > over 1s {
-    async with s.over(1.0) as run:
+    async with s.over(planc.quantity("1s")) as run:
         # > at 500ms crash n1
         # facts: fault=crash
         run.at(planc.quantity("500ms"), planc.crash(planc.node(broker, "n1")))
 
     # > wait until ready(n1) within 5s
-    await s.wait_until(planc.is_ready(planc.node(broker, "n1")), within=5.0)
+    await s.wait_until(
+        planc.is_ready(planc.node(broker, "n1")),
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable

@@ -62,7 +62,10 @@ kiosk = planc.workload(
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(bus)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > call stream.create() on bus
     # facts: check
@@ -70,18 +73,24 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 
     # > run shop for 14s {
     # facts: workload=shop
-    async with s.run(shop, seconds=14.0) as run:
+    async with s.run(shop, seconds=planc.quantity("14s")) as run:
         # > at 2s crash leader(bus) for 3s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.leader(bus), seconds=3.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.leader(bus), seconds=planc.quantity("3s")),
+        )
 
     # > eventually within 10s count(leaders(bus)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(bus)) == 1, within=10.0)
+    await s.eventually(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > expect throughput > 5/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput() > 5.0)
+    await s.expect(planc.throughput() > planc.quantity("5/s"))
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation
@@ -102,7 +111,10 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 async def test_all_servers_are_killed_at_once(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(bus)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > call stream.create() on bus
     # facts: check
@@ -110,14 +122,20 @@ async def test_all_servers_are_killed_at_once(s: planc.Scenario) -> None:
 
     # > run shop for 8s {
     # facts: workload=shop
-    async with s.run(shop, seconds=8.0) as run:
+    async with s.run(shop, seconds=planc.quantity("8s")) as run:
         # > at 2s crash all of bus for 1s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.all_of(bus), seconds=1.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.all_of(bus), seconds=planc.quantity("1s")),
+        )
 
     # > eventually within 10s count(leaders(bus)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(bus)) == 1, within=10.0)
+    await s.eventually(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation
@@ -138,7 +156,10 @@ async def test_an_in_memory_stream_is_lost_when_its_server_is_killed(
 ) -> None:
 
     # > wait until count(leaders(bus)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > call memory_stream.create() on bus
     # facts: check
@@ -146,15 +167,18 @@ async def test_an_in_memory_stream_is_lost_when_its_server_is_killed(
 
     # > run kiosk for 2s
     # facts: workload=kiosk
-    async with s.run(kiosk, seconds=2.0):
+    async with s.run(kiosk, seconds=planc.quantity("2s")):
         pass
 
     # > crash all of bus for 1s
     # facts: fault=crash
-    await s.do(planc.crash(planc.all_of(bus), seconds=1.0))
+    await s.do(planc.crash(planc.all_of(bus), seconds=planc.quantity("1s")))
 
     # > wait until count(leaders(bus)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > call memory_stream.create() on bus
     # facts: check

@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "JetStream keeps acknowledged messages when its leader is unreac...
+# > plan "JetStream keeps acknowledged messages when its leader is unreachable" {
 PLAN = planc.plan(
     "JetStream keeps acknowledged messages when its leader is unreachable",
     source="plans/nats/network.plan",
@@ -52,7 +52,10 @@ shop = planc.workload(
 async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(bus)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > call stream.create() on bus
     # facts: check
@@ -60,18 +63,28 @@ async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
 
     # > run shop for 14s {
     # facts: workload=shop
-    async with s.run(shop, seconds=14.0) as run:
+    async with s.run(shop, seconds=planc.quantity("14s")) as run:
         # > at 2s partition leader(bus) | others for 6s
         # facts: fault=partition
-        run.at(2.0, planc.partition(planc.leader(bus), planc.others(), seconds=6.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.partition(
+                planc.leader(bus),
+                planc.others(),
+                seconds=planc.quantity("6s"),
+            ),
+        )
 
     # > eventually within 15s count(leaders(bus)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)
+    await s.eventually(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("15s"),
+    )
 
     # > expect throughput > 5/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput() > 5.0)
+    await s.expect(planc.throughput() > planc.quantity("5/s"))
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation
@@ -94,7 +107,10 @@ async def test_the_leader_is_paused_and_resumes_after_another_is_elected(
 ) -> None:
 
     # > wait until count(leaders(bus)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > call stream.create() on bus
     # facts: check
@@ -102,18 +118,24 @@ async def test_the_leader_is_paused_and_resumes_after_another_is_elected(
 
     # > run shop for 14s {
     # facts: workload=shop
-    async with s.run(shop, seconds=14.0) as run:
+    async with s.run(shop, seconds=planc.quantity("14s")) as run:
         # > at 2s pause leader(bus) for 6s
         # facts: fault=pause
-        run.at(2.0, planc.pause(planc.leader(bus), seconds=6.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.pause(planc.leader(bus), seconds=planc.quantity("6s")),
+        )
 
     # > eventually within 15s count(leaders(bus)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)
+    await s.eventually(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("15s"),
+    )
 
     # > expect throughput > 5/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput() > 5.0)
+    await s.expect(planc.throughput() > planc.quantity("5/s"))
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation

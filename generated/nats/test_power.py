@@ -52,7 +52,10 @@ shop = planc.workload(
 async def test_all_servers_lose_power_at_once(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(bus)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > call stream.create() on bus
     # facts: check
@@ -60,14 +63,20 @@ async def test_all_servers_lose_power_at_once(s: planc.Scenario) -> None:
 
     # > run shop for 8s {
     # facts: workload=shop
-    async with s.run(shop, seconds=8.0) as run:
+    async with s.run(shop, seconds=planc.quantity("8s")) as run:
         # > at 3s lose unsynced writes of bus for 1s
         # facts: fault=lose_unsynced
-        run.at(3.0, planc.lose_unsynced(bus, seconds=1.0))
+        run.at(
+            planc.quantity("3s"),
+            planc.lose_unsynced(bus, seconds=planc.quantity("1s")),
+        )
 
     # > eventually within 15s count(leaders(bus)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)
+    await s.eventually(
+        planc.count(planc.leaders(bus)) == 1,
+        within=planc.quantity("15s"),
+    )
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation

@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "A late joiner learns the correct state, and a Byzantine one gai...
+# > plan "A late joiner learns the correct state, and a Byzantine one gains nothing" {
 PLAN = planc.plan(
     "A late joiner learns the correct state, and a Byzantine one gains nothing",
     source="plans/pbft/joining.plan",
@@ -58,7 +58,7 @@ async def test_a_replica_that_joins_late_rejects_forged_decisions(
 
     # > run entries for 2s
     # facts: workload=entries
-    async with s.run(entries, seconds=2.0):
+    async with s.run(entries, seconds=planc.quantity("2s")):
         pass
 
     # > make n2 lie
@@ -72,24 +72,26 @@ async def test_a_replica_that_joins_late_rejects_forged_decisions(
     # > eventually within 5s n4.status.decided == n1.status.decided
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(
-            planc.node(ledger, "n4"),
-        )["decided"]
-        == planc.status_of(planc.node(ledger, "n1"))["decided"],
-        within=5.0,
+        planc.node(
+            ledger,
+            "n4",
+        )["status"]["decided"]
+        == planc.node(ledger, "n1")["status"]["decided"],
+        within=planc.quantity("5s"),
     )
 
     # > expect n4.status.data == n1.status.data
     # facts: check, expectation
     await s.expect(
-        planc.status_of(
-            planc.node(ledger, "n4"),
-        )["data"]
-        == planc.status_of(planc.node(ledger, "n1"))["data"],
+        planc.node(
+            ledger,
+            "n4",
+        )["status"]["data"]
+        == planc.node(ledger, "n1")["status"]["data"],
     )
 
 
-# > scenario "a Byzantine late joiner cannot replace the primary or get a...
+# > scenario "a Byzantine late joiner cannot replace the primary or get another replica convicted" {
 @planc.scenario(
     PLAN,
     "a Byzantine late joiner cannot replace the primary or get another replica convicted",
@@ -105,21 +107,21 @@ async def test_a_byzantine_late_joiner_cannot_replace_the_primary_or_get(
 
     # > run entries for 6s {
     # facts: workload=entries
-    async with s.run(entries, seconds=6.0) as run:
+    async with s.run(entries, seconds=planc.quantity("6s")) as run:
         # > at 1s {
         run.at(
-            1.0,
+            planc.quantity("1s"),
             # > start n4
             # facts: fault=start
             planc.start(planc.node(ledger, "n4")),
             # > wait until n4.status.ok within 20s
             planc.do_wait_until(
-                planc.status_of(planc.node(ledger, "n4"))["ok"],
-                within=20.0,
+                planc.node(ledger, "n4")["status"]["ok"],
+                within=planc.quantity("20s"),
             ),
             # > make n4 lie for 3s
             # facts: fault=lie
-            planc.lie(planc.node(ledger, "n4"), seconds=3.0),
+            planc.lie(planc.node(ledger, "n4"), seconds=planc.quantity("3s")),
         )
 
     # > expect history is linearizable
@@ -128,8 +130,8 @@ async def test_a_byzantine_late_joiner_cannot_replace_the_primary_or_get(
 
     # > expect n1.status.term == 0
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(ledger, "n1"))["term"] == 0)
+    await s.expect(planc.node(ledger, "n1")["status"]["term"] == 0)
 
     # > expect n1.status.culprits == []
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(ledger, "n1"))["culprits"] == [])
+    await s.expect(planc.node(ledger, "n1")["status"]["culprits"] == [])

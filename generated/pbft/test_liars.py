@@ -77,10 +77,10 @@ async def test_a_primary_that_forges_client_requests_is_not_followed(
 
     # > run entries for 5s {
     # facts: workload=entries
-    async with s.run(entries, seconds=5.0) as run:
+    async with s.run(entries, seconds=planc.quantity("5s")) as run:
         # > at 1s make n1 lie
         # facts: fault=lie
-        run.at(1.0, planc.lie(planc.node(ledger, "n1")))
+        run.at(planc.quantity("1s"), planc.lie(planc.node(ledger, "n1")))
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -88,13 +88,13 @@ async def test_a_primary_that_forges_client_requests_is_not_followed(
 
     # > expect recovery after each fault < 2s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 2.0)
+    await s.expect(planc.recovery() < planc.quantity("2s"))
 
     # > expect leader(ledger).name != "n1"
     # facts: check, expectation
     await s.expect(planc.leader(ledger)["name"] != "n1")
 
-    # > expect call registers.read("forged") has outcome == "ok" and value ==...
+    # > expect call registers.read("forged") has outcome == "ok" and value == none
     # facts: check, expectation
     await s.expect(
         planc.answers(
@@ -124,7 +124,7 @@ async def test_a_request_that_the_primary_replays_is_not_executed_twice(
 
     # > run entries for 1s
     # facts: workload=entries
-    async with s.run(entries, seconds=1.0):
+    async with s.run(entries, seconds=planc.quantity("1s")):
         pass
 
     # > call registers.write("early", "new")
@@ -133,7 +133,7 @@ async def test_a_request_that_the_primary_replays_is_not_executed_twice(
 
     # > run entries for 4s {
     # facts: workload=entries
-    async with s.run(entries, seconds=4.0) as run:
+    async with s.run(entries, seconds=planc.quantity("4s")) as run:
         # > at 500ms make n1 replay
         # facts: fault=replay
         run.at(planc.quantity("500ms"), planc.replay(planc.node(ledger, "n1")))
@@ -153,10 +153,10 @@ async def test_a_request_that_the_primary_replays_is_not_executed_twice(
 
     # > expect recovery after each fault < 2s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 2.0)
+    await s.expect(planc.recovery() < planc.quantity("2s"))
 
 
-# > scenario "two Byzantine replicas of seven break neither agreement nor...
+# > scenario "two Byzantine replicas of seven break neither agreement nor throughput" {
 @planc.scenario(
     PLAN,
     "two Byzantine replicas of seven break neither agreement nor throughput",
@@ -173,14 +173,14 @@ async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
 
     # > run many_entries for 5s {
     # facts: workload=many_entries
-    async with s.run(many_entries, seconds=5.0) as run:
+    async with s.run(many_entries, seconds=planc.quantity("5s")) as run:
         # > at 1s make n1 equivocate
         # facts: fault=equivocate
-        run.at(1.0, planc.equivocate(planc.node(large, "n1")))
+        run.at(planc.quantity("1s"), planc.equivocate(planc.node(large, "n1")))
 
         # > at 1s make n3 lie
         # facts: fault=lie
-        run.at(1.0, planc.lie(planc.node(large, "n3")))
+        run.at(planc.quantity("1s"), planc.lie(planc.node(large, "n3")))
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -188,9 +188,11 @@ async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
 
     # > expect throughput during faults >= 25/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput(window=planc.during_faults()) >= 25.0)
+    await s.expect(
+        planc.throughput(window=planc.during_faults()) >= planc.quantity("25/s"),
+    )
 
-    # > let contradictions = python "agreement:contradictions"(nodes(large).n...
+    # > let contradictions = python "agreement:contradictions"(nodes(large).name, file(nodes(large), "decisions"))
     # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",
@@ -241,10 +243,10 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
 
     # > run entries for 3s
     # facts: workload=entries
-    async with s.run(entries, seconds=3.0):
+    async with s.run(entries, seconds=planc.quantity("3s")):
         pass
 
-    # > let contradictions = python "agreement:contradictions"(["n3", "n4"], ...
+    # > let contradictions = python "agreement:contradictions"(["n3", "n4"], [file(n3, "decisions"), file(n4, "decisions")])
     # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",
@@ -266,7 +268,7 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
 
     # > run entries for 2s
     # facts: workload=entries
-    async with s.run(entries, seconds=2.0):
+    async with s.run(entries, seconds=planc.quantity("2s")):
         pass
 
     # > expect availability on entries after heal < 100%
@@ -280,7 +282,7 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
     )
 
 
-# > scenario "two replicas of four that send the same false reply deceive...
+# > scenario "two replicas of four that send the same false reply deceive clients" {
 @planc.scenario(
     PLAN,
     "two replicas of four that send the same false reply deceive clients",
@@ -296,11 +298,11 @@ async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(
 
     # > run entries for 4s {
     # facts: workload=entries
-    async with s.run(entries, seconds=4.0) as run:
+    async with s.run(entries, seconds=planc.quantity("4s")) as run:
         # > at 1s make n3, n4 lie
         # facts: fault=lie
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.lie(planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4"))),
         )
 
@@ -310,7 +312,7 @@ async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(
 
     # > run entries for 2s
     # facts: workload=entries
-    async with s.run(entries, seconds=2.0):
+    async with s.run(entries, seconds=planc.quantity("2s")):
         pass
 
     # > expect availability on entries after heal < 100%
@@ -340,18 +342,24 @@ async def test_one_replica_of_four_that_sends_false_replies_has_no_effect(
 
     # > run entries for 6s {
     # facts: workload=entries
-    async with s.run(entries, seconds=6.0) as run:
+    async with s.run(entries, seconds=planc.quantity("6s")) as run:
         # > at 1s silence n2 for 1s
         # facts: fault=silence
-        run.at(1.0, planc.silence(planc.node(ledger, "n2"), seconds=1.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.silence(planc.node(ledger, "n2"), seconds=planc.quantity("1s")),
+        )
 
         # > at 2s make n3 lie for 1s
         # facts: fault=lie
-        run.at(2.0, planc.lie(planc.node(ledger, "n3"), seconds=1.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.lie(planc.node(ledger, "n3"), seconds=planc.quantity("1s")),
+        )
 
         # > at 3s make n1 equivocate
         # facts: fault=equivocate
-        run.at(3.0, planc.equivocate(planc.node(ledger, "n1")))
+        run.at(planc.quantity("3s"), planc.equivocate(planc.node(ledger, "n1")))
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -359,9 +367,9 @@ async def test_one_replica_of_four_that_sends_false_replies_has_no_effect(
 
     # > expect recovery after each fault < 2s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 2.0)
+    await s.expect(planc.recovery() < planc.quantity("2s"))
 
-    # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    # > let contradictions = python "agreement:contradictions"(nodes(ledger).name, file(nodes(ledger), "decisions"))
     # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",

@@ -55,10 +55,13 @@ async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> Non
 
     # > run entries for 8s {
     # facts: workload=entries
-    async with s.run(entries, seconds=8.0) as run:
+    async with s.run(entries, seconds=planc.quantity("8s")) as run:
         # > at 2s silence n1 for 4s
         # facts: fault=silence
-        run.at(2.0, planc.silence(planc.node(ledger, "n1"), seconds=4.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.silence(planc.node(ledger, "n1"), seconds=planc.quantity("4s")),
+        )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -66,7 +69,7 @@ async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> Non
 
     # > expect recovery after each fault < 2s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 2.0)
+    await s.expect(planc.recovery() < planc.quantity("2s"))
 
     # > expect leader(ledger).name != "n1"
     # facts: check, expectation
@@ -89,28 +92,28 @@ async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
 
     # > run entries for 8s {
     # facts: workload=entries
-    async with s.run(entries, seconds=8.0) as run:
+    async with s.run(entries, seconds=planc.quantity("8s")) as run:
         # > at 2s make n1 equivocate
         # facts: fault=equivocate
-        run.at(2.0, planc.equivocate(planc.node(ledger, "n1")))
+        run.at(planc.quantity("2s"), planc.equivocate(planc.node(ledger, "n1")))
 
         # > at 5s mark "isolated"
-        run.at(5.0, planc.do_mark("isolated"))
+        run.at(planc.quantity("5s"), planc.do_mark("isolated"))
 
         # > at 7500ms mark "end"
         run.at(planc.quantity("7500ms"), planc.do_mark("end"))
 
     # > expect n2.status.culprits == ["n1"]
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(ledger, "n2"))["culprits"] == ["n1"])
+    await s.expect(planc.node(ledger, "n2")["status"]["culprits"] == ["n1"])
 
     # > expect n3.status.culprits == ["n1"]
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(ledger, "n3"))["culprits"] == ["n1"])
+    await s.expect(planc.node(ledger, "n3")["status"]["culprits"] == ["n1"])
 
     # > expect n4.status.culprits == ["n1"]
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(ledger, "n4"))["culprits"] == ["n1"])
+    await s.expect(planc.node(ledger, "n4")["status"]["culprits"] == ["n1"])
 
     # > expect leader(ledger).name != "n1"
     # facts: check, expectation
@@ -129,7 +132,7 @@ async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
         >= planc.quantity("99%"),
     )
 
-    # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    # > let contradictions = python "agreement:contradictions"(nodes(ledger).name, file(nodes(ledger), "decisions"))
     # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",
@@ -142,7 +145,7 @@ async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
     await s.expect(contradictions == [])
 
 
-# > scenario "with a Byzantine replica, neither side of a partition decid...
+# > scenario "with a Byzantine replica, neither side of a partition decides alone" {
 @planc.scenario(
     PLAN,
     "with a Byzantine replica, neither side of a partition decides alone",
@@ -158,7 +161,7 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
 
     # > run entries for 12s {
     # facts: workload=entries
-    async with s.run(entries, seconds=12.0) as run:
+    async with s.run(entries, seconds=planc.quantity("12s")) as run:
         # > make n2 lie
         # facts: fault=lie
         run.do(planc.lie(planc.node(ledger, "n2")))
@@ -166,17 +169,24 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
         # > at 1s partition n1, n2 | n3, n4 for 3s
         # facts: fault=partition
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.partition(
                 planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
                 planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
-                seconds=3.0,
+                seconds=planc.quantity("3s"),
             ),
         )
 
         # > at 6s partition leader(ledger) | others for 2s
         # facts: fault=partition
-        run.at(6.0, planc.partition(planc.leader(ledger), planc.others(), seconds=2.0))
+        run.at(
+            planc.quantity("6s"),
+            planc.partition(
+                planc.leader(ledger),
+                planc.others(),
+                seconds=planc.quantity("2s"),
+            ),
+        )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -184,9 +194,9 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
 
     # > expect recovery after each fault < 5s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 5.0)
+    await s.expect(planc.recovery() < planc.quantity("5s"))
 
-    # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    # > let contradictions = python "agreement:contradictions"(nodes(ledger).name, file(nodes(ledger), "decisions"))
     # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",
@@ -199,7 +209,7 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
     await s.expect(contradictions == [])
 
 
-# > scenario "a decision that only the old primary knows survives the vie...
+# > scenario "a decision that only the old primary knows survives the view change" {
 @planc.scenario(
     PLAN,
     "a decision that only the old primary knows survives the view change",
@@ -259,14 +269,14 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
 
     # > run entries for 7s {
     # facts: workload=entries
-    async with s.run(entries, seconds=7.0) as run:
+    async with s.run(entries, seconds=planc.quantity("7s")) as run:
         # > at 0s {
         run.at(
             0.0,
             # > wait until n1.status.decided == 1 within 3s
             planc.do_wait_until(
-                planc.status_of(planc.node(ledger, "n1"))["decided"] == 1,
-                within=3.0,
+                planc.node(ledger, "n1")["status"]["decided"] == 1,
+                within=planc.quantity("3s"),
             ),
             # > partition n1 | n2 | n3 | n4 for 700ms
             # facts: fault=partition
@@ -288,7 +298,7 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
                     planc.node(ledger, "n3"),
                     planc.node(ledger, "n4"),
                 ),
-                seconds=4.0,
+                seconds=planc.quantity("4s"),
             ),
         )
 
@@ -297,14 +307,14 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
 
     # > run entries for 3s
     # facts: workload=entries
-    async with s.run(entries, seconds=3.0):
+    async with s.run(entries, seconds=planc.quantity("3s")):
         pass
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
-    # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    # > let contradictions = python "agreement:contradictions"(nodes(ledger).name, file(nodes(ledger), "decisions"))
     # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",

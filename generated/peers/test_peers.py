@@ -34,7 +34,7 @@ from_n1 = planc.workload(
     on=friends,
     client=peers.letters,
     clients=2,
-    rate=3.0,
+    rate=planc.quantity("3/s"),
     mix={"send": 1.0},
     nodes=planc.node(friends, "n1"),
 )
@@ -45,7 +45,7 @@ from_n3 = planc.workload(
     on=friends,
     client=peers.letters,
     clients=2,
-    rate=3.0,
+    rate=planc.quantity("3/s"),
     mix={"send": 1.0},
     nodes=planc.node(friends, "n3"),
 )
@@ -56,7 +56,7 @@ rare = planc.workload(
     on=friends,
     client=peers.letters,
     clients=2,
-    rate=1.0,
+    rate=planc.quantity("1/s"),
     mix={"send": 1.0},
     nodes=planc.group(planc.node(friends, "n1"), planc.node(friends, "n3")),
 )
@@ -105,10 +105,10 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
 
     # > run from_n1, from_n3, reader for 12s {
     # facts: workload=from_n1, workload=from_n3, workload=reader
-    async with s.run(from_n1, from_n3, reader, seconds=12.0) as run:
+    async with s.run(from_n1, from_n3, reader, seconds=planc.quantity("12s")) as run:
         # > at 1s {
         run.at(
-            1.0,
+            planc.quantity("1s"),
             # > repeat every 200ms..500ms {
             planc.repeat_every(
                 planc.between(planc.quantity("200ms"), planc.quantity("500ms")),
@@ -121,17 +121,17 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
         # > at 5s partition n1 | n2 for 4s
         # facts: fault=partition
         run.at(
-            5.0,
+            planc.quantity("5s"),
             planc.partition(
                 planc.node(friends, "n1"),
                 planc.node(friends, "n2"),
-                seconds=4.0,
+                seconds=planc.quantity("4s"),
             ),
         )
 
     # > run reader for 8s
     # facts: workload=reader
-    async with s.run(reader, seconds=8.0):
+    async with s.run(reader, seconds=planc.quantity("8s")):
         pass
 
     # > expect history is exactly-once
@@ -143,7 +143,7 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
     await s.expect(planc.history().is_("ordered-per-sender"))
 
 
-# > scenario "a message of {size} arrives intact" for size in [1KiB, 64Ki...
+# > scenario "a message of {size} arrives intact" for size in [1KiB, 64KiB, 1MiB, 16MiB] {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -180,8 +180,8 @@ async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) 
 
     # > wait until n2.status.waiting == 1 within 30s
     await s.wait_until(
-        planc.status_of(planc.node(friends, "n2"))["waiting"] == 1,
-        within=30.0,
+        planc.node(friends, "n2")["status"]["waiting"] == 1,
+        within=planc.quantity("30s"),
     )
 
     # > let arrived = call letters.receive() on n2
@@ -215,12 +215,12 @@ async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
 
     # > run rare, reader for 20s
     # facts: workload=rare, workload=reader
-    async with s.run(rare, reader, seconds=20.0):
+    async with s.run(rare, reader, seconds=planc.quantity("20s")):
         pass
 
     # > run reader for 5s
     # facts: workload=reader
-    async with s.run(reader, seconds=5.0):
+    async with s.run(reader, seconds=planc.quantity("5s")):
         pass
 
     # > expect history is exactly-once
@@ -233,7 +233,7 @@ async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
 
     # > expect p95 latency of send on rare < 1s
     # facts: expectation, measure=latency
-    await s.expect(planc.latency("p95", of="send", on=rare) < 1.0)
+    await s.expect(planc.latency("p95", of="send", on=rare) < planc.quantity("1s"))
 
 
 # > scenario "a link of 1 Mbit/s is fully used" {
@@ -266,13 +266,13 @@ async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
 
     # > run reader for 8s
     # facts: workload=reader
-    async with s.run(reader, seconds=8.0):
+    async with s.run(reader, seconds=planc.quantity("8s")):
         pass
 
     # > mark "end"
     s.mark("end")
 
-    # > expect throughput in bytes of receive between "begin" and "end" withi...
+    # > expect throughput in bytes of receive between "begin" and "end" within 20% of 1Mbit/s
     # facts: expectation, measure=throughput in bytes
     await s.expect(
         planc.near(
@@ -301,24 +301,24 @@ async def test_messages_arrive_over_links_that_flap_every_second(
 
     # > run from_n1, from_n3, reader for 15s {
     # facts: workload=from_n1, workload=from_n3, workload=reader
-    async with s.run(from_n1, from_n3, reader, seconds=15.0) as run:
+    async with s.run(from_n1, from_n3, reader, seconds=planc.quantity("15s")) as run:
         # > at 1s flap links between n1, n3 and n2 every 1s for 12s
         # facts: fault=flap
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.flap(
                 planc.links_between(
                     planc.group(planc.node(friends, "n1"), planc.node(friends, "n3")),
                     planc.node(friends, "n2"),
                 ),
-                1.0,
-                seconds=12.0,
+                planc.quantity("1s"),
+                seconds=planc.quantity("12s"),
             ),
         )
 
     # > run reader for 8s
     # facts: workload=reader
-    async with s.run(reader, seconds=8.0):
+    async with s.run(reader, seconds=planc.quantity("8s")):
         pass
 
     # > expect history is exactly-once

@@ -33,7 +33,7 @@ conversions = planc.workload(
     on=site,
     client=portal.browser,
     clients=8,
-    rate=20.0,
+    rate=planc.quantity("20/s"),
     mix={"convert": 1.0},
 )
 
@@ -43,7 +43,7 @@ posts = planc.workload(
     on=site,
     client=portal.rooms,
     clients=3,
-    rate=30.0,
+    rate=planc.quantity("30/s"),
     keys=planc.keys(2, "uniform"),
     subscribers=[planc.subscribers(2, portal.events, "feed")],
 )
@@ -54,10 +54,12 @@ chat = planc.workload(
     on=site,
     client=portal.sockets,
     clients=3,
-    rate=30.0,
+    rate=planc.quantity("30/s"),
     mix={"publish": 1.0},
     keys=planc.keys(2, "uniform"),
-    subscribers=[planc.subscribers(2, portal.sockets, "feed", reconnect=2.0)],
+    subscribers=[
+        planc.subscribers(2, portal.sockets, "feed", reconnect=planc.quantity("2s")),
+    ],
 )
 
 
@@ -74,7 +76,7 @@ async def test_each_user_gets_the_conversion_of_their_own_upload(
 
     # > run conversions for 3s
     # facts: check, workload=conversions
-    async with s.run(conversions, seconds=3.0):
+    async with s.run(conversions, seconds=planc.quantity("3s")):
         pass
 
     # > expect availability == 100%
@@ -83,7 +85,7 @@ async def test_each_user_gets_the_conversion_of_their_own_upload(
 
     # > expect max latency of convert < 3s
     # facts: expectation, measure=latency
-    await s.expect(planc.latency("max", of="convert") < 3.0)
+    await s.expect(planc.latency("max", of="convert") < planc.quantity("3s"))
 
 
 # > scenario "a session belongs to the host that logged in" {
@@ -128,11 +130,11 @@ async def test_event_streams_resume_after_a_crash(s: planc.Scenario) -> None:
 
     # > run posts for 8s {
     # facts: workload=posts
-    async with s.run(posts, seconds=8.0) as run:
+    async with s.run(posts, seconds=planc.quantity("8s")) as run:
         # > at 2s crash n1 for 500ms
         # facts: fault=crash
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.crash(planc.node(site, "n1"), seconds=planc.quantity("500ms")),
         )
 
@@ -147,7 +149,12 @@ async def test_event_streams_resume_after_a_crash(s: planc.Scenario) -> None:
     # > expect max delivery latency before faults < 5s
     # facts: expectation, measure=delivery latency, delivery limit=5.0
     await s.expect(
-        planc.measure("delivery latency", "max", window=planc.before_faults()) < 5.0,
+        planc.measure(
+            "delivery latency",
+            "max",
+            window=planc.before_faults(),
+        )
+        < planc.quantity("5s"),
     )
 
 
@@ -162,7 +169,7 @@ async def test_sockets_resume_where_they_left_off(s: planc.Scenario) -> None:
 
     # > run chat for 5s
     # facts: workload=chat
-    async with s.run(chat, seconds=5.0):
+    async with s.run(chat, seconds=planc.quantity("5s")):
         pass
 
     # > expect history is exactly-once
@@ -175,4 +182,4 @@ async def test_sockets_resume_where_they_left_off(s: planc.Scenario) -> None:
 
     # > expect p99 delivery latency < 2s
     # facts: expectation, measure=delivery latency, delivery limit=2.0
-    await s.expect(planc.measure("delivery latency", "p99") < 2.0)
+    await s.expect(planc.measure("delivery latency", "p99") < planc.quantity("2s"))

@@ -31,7 +31,7 @@ traffic = planc.workload(
     on=db,
     client=postgres.registers,
     clients=6,
-    rate=200.0,
+    rate=planc.quantity("200/s"),
     mix={
         "read": 0.5,
         "write": 0.5,
@@ -45,7 +45,7 @@ documents = planc.workload(
     on=db,
     client=postgres.registers,
     clients=6,
-    rate=200.0,
+    rate=planc.quantity("200/s"),
     mix={
         "read": 0.5,
         "write": 0.5,
@@ -69,15 +69,18 @@ async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> Non
 
     # > run traffic for 8s {
     # facts: workload=traffic
-    async with s.run(traffic, seconds=8.0) as run:
+    async with s.run(traffic, seconds=planc.quantity("8s")) as run:
         # > at 2s crash n1 for 500ms
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
+        )
 
         # > at 5s lose unsynced writes of n1 for 500ms
         # facts: fault=lose_unsynced
         run.at(
-            5.0,
+            planc.quantity("5s"),
             planc.lose_unsynced(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
         )
 
@@ -90,7 +93,7 @@ async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> Non
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-# > scenario "a full disk refuses writes, and a later power loss drops no...
+# > scenario "a full disk refuses writes, and a later power loss drops no acknowledged write" {
 @planc.scenario(
     PLAN,
     "a full disk refuses writes, and a later power loss drops no acknowledged write",
@@ -106,15 +109,18 @@ async def test_a_full_disk_refuses_writes_and_a_later_power_loss_drops_no(
 
     # > run documents for 6s {
     # facts: workload=documents
-    async with s.run(documents, seconds=6.0) as run:
+    async with s.run(documents, seconds=planc.quantity("6s")) as run:
         # > at 2s fill disk of n1 for 1s
         # facts: fault=fill_disk
-        run.at(2.0, planc.fill_disk(planc.node(db, "n1"), seconds=1.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.fill_disk(planc.node(db, "n1"), seconds=planc.quantity("1s")),
+        )
 
         # > at 4s lose unsynced writes of n1 for 500ms
         # facts: fault=lose_unsynced
         run.at(
-            4.0,
+            planc.quantity("4s"),
             planc.lose_unsynced(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
         )
 

@@ -38,7 +38,7 @@ traffic = planc.workload(
     on=synchronous,
     client=postgres.registers,
     clients=6,
-    rate=100.0,
+    rate=planc.quantity("100/s"),
     mix={
         "read": 0.3,
         "write": 0.7,
@@ -52,7 +52,7 @@ hasty_traffic = planc.workload(
     on=asynchronous,
     client=postgres.registers,
     clients=6,
-    rate=100.0,
+    rate=planc.quantity("100/s"),
     mix={
         "read": 0.3,
         "write": 0.7,
@@ -77,26 +77,26 @@ async def test_a_synchronous_standby_has_every_acknowledged_write(
 
     # > run traffic for 8s {
     # facts: workload=traffic
-    async with s.run(traffic, seconds=8.0) as run:
+    async with s.run(traffic, seconds=planc.quantity("8s")) as run:
         # > at 2s partition n1 | n2 for 3s
         # facts: fault=partition
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.partition(
                 planc.node(synchronous, "n1"),
                 planc.node(synchronous, "n2"),
-                seconds=3.0,
+                seconds=planc.quantity("3s"),
             ),
         )
 
         # > at 3s crash n1
         # facts: fault=crash
-        run.at(3.0, planc.crash(planc.node(synchronous, "n1")))
+        run.at(planc.quantity("3s"), planc.crash(planc.node(synchronous, "n1")))
 
         # > at 4s call admin.promote() on n2
         # facts: check
         run.at(
-            4.0,
+            planc.quantity("4s"),
             planc.do_call(postgres.admin, "promote", on=planc.node(synchronous, "n2")),
         )
 
@@ -124,26 +124,26 @@ async def test_an_asynchronous_standby_loses_acknowledged_writes(
 
     # > run hasty_traffic for 8s {
     # facts: workload=hasty_traffic
-    async with s.run(hasty_traffic, seconds=8.0) as run:
+    async with s.run(hasty_traffic, seconds=planc.quantity("8s")) as run:
         # > at 2s partition n1 | n2 for 3s
         # facts: fault=partition
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.partition(
                 planc.node(asynchronous, "n1"),
                 planc.node(asynchronous, "n2"),
-                seconds=3.0,
+                seconds=planc.quantity("3s"),
             ),
         )
 
         # > at 3s crash n1
         # facts: fault=crash
-        run.at(3.0, planc.crash(planc.node(asynchronous, "n1")))
+        run.at(planc.quantity("3s"), planc.crash(planc.node(asynchronous, "n1")))
 
         # > at 4s call admin.promote() on n2
         # facts: check
         run.at(
-            4.0,
+            planc.quantity("4s"),
             planc.do_call(postgres.admin, "promote", on=planc.node(asynchronous, "n2")),
         )
 

@@ -66,7 +66,7 @@ shop = planc.client(
             returns=planc.var("rows")[0][0],
         ),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     connect={
         "host": planc.var("node")["ip"],
         "port": planc.var("node")["port"],
@@ -91,7 +91,7 @@ buyers = planc.workload(
     on=db,
     client=shop,
     clients=2,
-    rate=50.0,
+    rate=planc.quantity("50/s"),
     mix={"place": 1.0},
 )
 
@@ -109,18 +109,18 @@ async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> 
 
     # > run buyers for 4s {
     # facts: workload=buyers
-    async with s.run(buyers, seconds=4.0) as run:
+    async with s.run(buyers, seconds=planc.quantity("4s")) as run:
         # > at 2s crash db for 500ms
         # facts: fault=crash
-        run.at(2.0, planc.crash(db, seconds=planc.quantity("500ms")))
+        run.at(planc.quantity("2s"), planc.crash(db, seconds=planc.quantity("500ms")))
 
     # > wait until call shop.shipments() on db within 30s
     await s.wait_until(
         planc.succeeds(planc.do_call(shop, "shipments", on=db)),
-        within=30.0,
+        within=planc.quantity("30s"),
     )
 
-    # > expect every acknowledged shop.place appears exactly once in call sho...
+    # > expect every acknowledged shop.place appears exactly once in call shop.shipments() on db within 2s and nothing else
     # facts: appears, check, expectation
     await s.expect(
         planc.appears(
@@ -128,12 +128,12 @@ async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> 
             "exactly once",
             planc.do_call(shop, "shipments", on=db),
             by=planc.var("id"),
-            within=2.0,
+            within=planc.quantity("2s"),
             nothing_else=True,
         ),
     )
 
-    # > expect every acknowledged shop.place by { label: id } appears at most...
+    # > expect every acknowledged shop.place by { label: id } appears at most once in call shop.shipments() on db within 2s
     # facts: appears, check, expectation
     await s.expect(
         planc.appears(
@@ -141,11 +141,11 @@ async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> 
             "at most once",
             planc.do_call(shop, "shipments", on=db),
             by=planc.record({"label": planc.var("id")}),
-            within=2.0,
+            within=planc.quantity("2s"),
         ),
     )
 
-    # > expect every acknowledged shop.place by { token: result } appears at ...
+    # > expect every acknowledged shop.place by { token: result } appears at least once in call shop.shipments() on db within 2s
     # facts: appears, check, expectation
     await s.expect(
         planc.appears(
@@ -153,16 +153,16 @@ async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> 
             "at least once",
             planc.do_call(shop, "shipments", on=db),
             by=planc.record({"token": planc.var("result")}),
-            within=2.0,
+            within=planc.quantity("2s"),
         ),
     )
 
-    # > expect call shop.as_json() on db agrees with call shop.shipments() on...
+    # > expect call shop.as_json() on db agrees with call shop.shipments() on db within 2s
     # facts: agrees, check, expectation
     await s.expect(
         planc.agrees(
             planc.do_call(shop, "as_json", on=db),
             planc.do_call(shop, "shipments", on=db),
-            within=2.0,
+            within=planc.quantity("2s"),
         ),
     )

@@ -108,7 +108,7 @@ readers_of_primary = planc.workload(
 )
 
 
-# > scenario "readers of the primary and the standby disagree about the o...
+# > scenario "readers of the primary and the standby disagree about the order of writes" {
 @planc.scenario(
     PLAN,
     "readers of the primary and the standby disagree about the order of writes",
@@ -122,7 +122,7 @@ async def test_readers_of_the_primary_and_the_standby_disagree_about_the(
 
     # > run readers, careful, hasty for 3s {
     # facts: workload=careful, workload=hasty, workload=readers
-    async with s.run(readers, careful, hasty, seconds=3.0) as run:
+    async with s.run(readers, careful, hasty, seconds=planc.quantity("3s")) as run:
         # > at 0s slow links between n1 and n2 by 100ms
         # facts: fault=slow
         run.at(
@@ -151,7 +151,12 @@ async def test_readers_of_the_primary_agree(s: planc.Scenario) -> None:
 
     # > run readers_of_primary, careful, hasty for 3s {
     # facts: workload=careful, workload=hasty, workload=readers_of_primary
-    async with s.run(readers_of_primary, careful, hasty, seconds=3.0) as run:
+    async with s.run(
+        readers_of_primary,
+        careful,
+        hasty,
+        seconds=planc.quantity("3s"),
+    ) as run:
         # > at 0s slow links between n1 and n2 by 100ms
         # facts: fault=slow
         run.at(

@@ -32,7 +32,7 @@ senders = planc.workload(
     on=mail,
     client=mailroom.post,
     clients=5,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={"enqueue": 1.0},
 )
 
@@ -42,7 +42,7 @@ receivers = planc.workload(
     on=mail,
     client=mailroom.post,
     clients=3,
-    rate=60.0,
+    rate=planc.quantity("60/s"),
     mix={"dequeue": 1.0},
 )
 
@@ -52,7 +52,7 @@ labelling = planc.workload(
     on=mail,
     client=mailroom.labels,
     clients=4,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={"add": 1.0},
     keys=planc.keys(3, "uniform"),
 )
@@ -82,22 +82,22 @@ async def test_an_accepted_message_is_delivered_once_and_in_order(
 
     # > run senders, receivers for 8s {
     # facts: workload=receivers, workload=senders
-    async with s.run(senders, receivers, seconds=8.0) as run:
+    async with s.run(senders, receivers, seconds=planc.quantity("8s")) as run:
         # > at 2s slow links of all of mail by 10ms +/- 5ms for 2s
         # facts: fault=slow
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.slow(
                 planc.links_of(planc.all_of(mail)),
                 planc.quantity("10ms"),
                 jitter=planc.quantity("5ms"),
-                seconds=2.0,
+                seconds=planc.quantity("2s"),
             ),
         )
 
     # > run receivers for 4s
     # facts: workload=receivers
-    async with s.run(receivers, seconds=4.0):
+    async with s.run(receivers, seconds=planc.quantity("4s")):
         pass
 
     # > expect history is queue-total
@@ -129,7 +129,7 @@ async def test_added_labels_are_never_lost(s: planc.Scenario) -> None:
 
     # > run labelling for 3s
     # facts: workload=labelling
-    async with s.run(labelling, seconds=3.0):
+    async with s.run(labelling, seconds=planc.quantity("3s")):
         pass
 
     # > expect history is set-total as set
@@ -193,7 +193,7 @@ async def test_numbers_increase_with_every_call(s: planc.Scenario) -> None:
         == planc.float_(planc.str_(last_number)),
     )
 
-    # > expect sum([first_number, last_number]) > 0 and not (last_number < fi...
+    # > expect sum([first_number, last_number]) > 0 and not (last_number < first_number)
     # facts: check, expectation
     await s.expect(
         planc.both(
@@ -204,4 +204,7 @@ async def test_numbers_increase_with_every_call(s: planc.Scenario) -> None:
 
     # > stays for 1s all(nodes(mail).running)
     # facts: check, expectation
-    await s.stays(planc.all_(planc.nodes_of(mail)["running"]), seconds=1.0)
+    await s.stays(
+        planc.all_(planc.nodes_of(mail)["running"]),
+        seconds=planc.quantity("1s"),
+    )

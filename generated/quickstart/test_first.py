@@ -32,7 +32,7 @@ registers = planc.workload(
     on=store,
     client=raft.roaming_kv,
     clients=8,
-    rate=100.0,
+    rate=planc.quantity("100/s"),
     mix={
         "read": 0.6,
         "write": 0.3,
@@ -54,28 +54,41 @@ registers = planc.workload(
 async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 30s {
     # facts: workload=registers
-    async with s.run(registers, seconds=30.0) as run:
+    async with s.run(registers, seconds=planc.quantity("30s")) as run:
         # > at 5s crash leader(store) for 5s
         # facts: fault=crash
-        run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))
+        run.at(
+            planc.quantity("5s"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("5s")),
+        )
 
         # > at 15s partition leader(store) | others for 5s
         # facts: fault=partition
-        run.at(15.0, planc.partition(planc.leader(store), planc.others(), seconds=5.0))
+        run.at(
+            planc.quantity("15s"),
+            planc.partition(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("5s"),
+            ),
+        )
 
         # > at 22s slow links of any 2 of store by 80ms +/- 20ms for 3s
         # facts: fault=slow
         run.at(
-            22.0,
+            planc.quantity("22s"),
             planc.slow(
                 planc.links_of(planc.any_of(2, store)),
                 planc.quantity("80ms"),
                 jitter=planc.quantity("20ms"),
-                seconds=3.0,
+                seconds=planc.quantity("3s"),
             ),
         )
 
@@ -85,7 +98,10 @@ async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -101,7 +117,7 @@ async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
 
     # > expect recovery after each fault < 3s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 3.0)
+    await s.expect(planc.recovery() < planc.quantity("3s"))
 
     # > expect p99 latency outside faults < 100ms
     # facts: expectation, measure=latency
@@ -130,12 +146,15 @@ async def test_nodes_elect_one_leader(s: planc.Scenario, size: planc.Expr) -> No
 
     # > eventually within 3s count(leaders(sized)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(sized)) == 1, within=3.0)
+    await s.eventually(
+        planc.count(planc.leaders(sized)) == 1,
+        within=planc.quantity("3s"),
+    )
 
     # > stays for 2s count(leaders(sized)) == 1
     # facts: check, expectation
-    await s.stays(planc.count(planc.leaders(sized)) == 1, seconds=2.0)
+    await s.stays(planc.count(planc.leaders(sized)) == 1, seconds=planc.quantity("2s"))
 
     # > expect max(nodes(sized).status.term) < 5
     # facts: check, expectation
-    await s.expect(planc.max_(planc.status_of(planc.nodes_of(sized))["term"]) < 5)
+    await s.expect(planc.max_(planc.nodes_of(sized)["status"]["term"]) < 5)

@@ -32,7 +32,7 @@ registers = planc.workload(
     on=store,
     client=raft.kv,
     clients=4,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.5,
         "write": 0.5,
@@ -52,18 +52,21 @@ registers = planc.workload(
 async def test_a_deposed_leader_steps_down(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > let old = leader(store)
     old = await s.fetch("old", planc.leader(store))
 
     # > pause old for 1s
     # facts: fault=pause
-    await s.do(planc.pause(old, seconds=1.0))
+    await s.do(planc.pause(old, seconds=planc.quantity("1s")))
 
     # > eventually within 3s old.status.role == "follower"
     # facts: check, expectation
-    await s.eventually(planc.status_of(old)["role"] == "follower", within=3.0)
+    await s.eventually(old["status"]["role"] == "follower", within=planc.quantity("3s"))
 
 
 # > scenario "a partition loses no write" {
@@ -77,14 +80,24 @@ async def test_a_deposed_leader_steps_down(s: planc.Scenario) -> None:
 async def test_a_partition_loses_no_write(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within 5s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > run registers for 4s {
     # facts: workload=registers
-    async with s.run(registers, seconds=4.0) as run:
+    async with s.run(registers, seconds=planc.quantity("4s")) as run:
         # > at 1s partition leader(store) | others for 2s
         # facts: fault=partition
-        run.at(1.0, planc.partition(planc.leader(store), planc.others(), seconds=2.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.partition(
+                planc.leader(store),
+                planc.others(),
+                seconds=planc.quantity("2s"),
+            ),
+        )
 
         # > always count(leaders(store) by term) <= 1
         # facts: check, expectation

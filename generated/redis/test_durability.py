@@ -102,7 +102,7 @@ async def test_a_journal_that_is_synced_before_each_response_loses_nothing(
 
     # > run visits for 1s
     # facts: workload=visits
-    async with s.run(visits, seconds=1.0):
+    async with s.run(visits, seconds=planc.quantity("1s")):
         pass
 
     # > expect no acknowledged write is lost
@@ -124,7 +124,7 @@ async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
 
     # > run lax_visits for 2s
     # facts: workload=lax_visits
-    async with s.run(lax_visits, seconds=2.0):
+    async with s.run(lax_visits, seconds=planc.quantity("2s")):
         pass
 
     # > lose unsynced writes of n1
@@ -137,7 +137,7 @@ async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
 
     # > run lax_visits for 1s
     # facts: workload=lax_visits
-    async with s.run(lax_visits, seconds=1.0):
+    async with s.run(lax_visits, seconds=planc.quantity("1s")):
         pass
 
     # > expect some acknowledged write is lost
@@ -160,10 +160,13 @@ async def test_a_full_disk_refuses_writes_until_space_is_freed(
 
     # > run relaxed_visits for 6s {
     # facts: workload=relaxed_visits
-    async with s.run(relaxed_visits, seconds=6.0) as run:
+    async with s.run(relaxed_visits, seconds=planc.quantity("6s")) as run:
         # > at 1s fill disk of n1 for 2s
         # facts: fault=fill_disk
-        run.at(1.0, planc.fill_disk(planc.node(relaxed, "n1"), seconds=2.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.fill_disk(planc.node(relaxed, "n1"), seconds=planc.quantity("2s")),
+        )
 
     # > expect n1.running
     # facts: check, expectation
@@ -174,7 +177,7 @@ async def test_a_full_disk_refuses_writes_until_space_is_freed(
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-# > scenario "a server that syncs every write exits on a full disk and re...
+# > scenario "a server that syncs every write exits on a full disk and restarts without loss" {
 @planc.scenario(
     PLAN,
     "a server that syncs every write exits on a full disk and restarts without loss",
@@ -189,22 +192,28 @@ async def test_a_server_that_syncs_every_write_exits_on_a_full_disk_and(
 
     # > run visits for 5s {
     # facts: workload=visits
-    async with s.run(visits, seconds=5.0) as run:
+    async with s.run(visits, seconds=planc.quantity("5s")) as run:
         # > at 1s fill disk of n1 for 2s
         # facts: fault=fill_disk
-        run.at(1.0, planc.fill_disk(planc.node(store, "n1"), seconds=2.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.fill_disk(planc.node(store, "n1"), seconds=planc.quantity("2s")),
+        )
 
         # > at 2s expect not n1.running
         # facts: check, expectation
-        run.at(2.0, planc.do_expect(planc.negate(planc.node(store, "n1")["running"])))
+        run.at(
+            planc.quantity("2s"),
+            planc.do_expect(planc.negate(planc.node(store, "n1")["running"])),
+        )
 
         # > at 4s start n1
         # facts: fault=start
-        run.at(4.0, planc.start(planc.node(store, "n1")))
+        run.at(planc.quantity("4s"), planc.start(planc.node(store, "n1")))
 
     # > eventually within 5s n1.running
     # facts: check, expectation
-    await s.eventually(planc.node(store, "n1")["running"], within=5.0)
+    await s.eventually(planc.node(store, "n1")["running"], within=planc.quantity("5s"))
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation

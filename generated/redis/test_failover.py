@@ -58,59 +58,62 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
     s: planc.Scenario,
 ) -> None:
 
-    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
     await s.wait_until(
         planc.both(
-            planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
-            planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
+            planc.node(store, "s1")["status"]["sentinels"] == 3,
+            planc.node(store, "s1")["status"]["replicas"] == 2,
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > run sessions for 9s {
     # facts: workload=sessions
-    async with s.run(sessions, seconds=9.0) as run:
+    async with s.run(sessions, seconds=planc.quantity("9s")) as run:
         # > at 2s crash n1
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.node(store, "n1")))
+        run.at(planc.quantity("2s"), planc.crash(planc.node(store, "n1")))
 
         # > at 2s eventually within 1s s1.status.primary_state != "ok"
         # facts: check, expectation
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.do_eventually(
-                planc.status_of(planc.node(store, "s1"))["primary_state"] != "ok",
-                within=1.0,
+                planc.node(store, "s1")["status"]["primary_state"] != "ok",
+                within=planc.quantity("1s"),
             ),
         )
 
         # > at 3s eventually within 5s count(leaders(store)) == 1
         # facts: check, expectation
         run.at(
-            3.0,
-            planc.do_eventually(planc.count(planc.leaders(store)) == 1, within=5.0),
+            planc.quantity("3s"),
+            planc.do_eventually(
+                planc.count(planc.leaders(store)) == 1,
+                within=planc.quantity("5s"),
+            ),
         )
 
-    # > eventually within 20s n1.status.role == "replica" and count(leaders(s...
+    # > eventually within 20s n1.status.role == "replica" and count(leaders(store)) == 1
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(store, "n1"))["role"] == "replica",
+            planc.node(store, "n1")["status"]["role"] == "replica",
             planc.count(planc.leaders(store)) == 1,
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > eventually within 5s all(followers(store).status.linked)
     # facts: check, expectation
     await s.eventually(
-        planc.all_(planc.status_of(planc.followers(store))["linked"]),
-        within=5.0,
+        planc.all_(planc.followers(store)["status"]["linked"]),
+        within=planc.quantity("5s"),
     )
 
     # > expect recovery after each fault < 5s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 5.0)
+    await s.expect(planc.recovery() < planc.quantity("5s"))
 
     # > expect availability >= 50%
     # facts: expectation, measure=availability
@@ -133,8 +136,8 @@ async def test_without_a_majority_of_sentinels_no_failover_happens(
 
     # > wait until s1.status.replicas == 2 within 10s
     await s.wait_until(
-        planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
-        within=10.0,
+        planc.node(store, "s1")["status"]["replicas"] == 2,
+        within=planc.quantity("10s"),
     )
 
     # > wait 2500ms
@@ -155,10 +158,10 @@ async def test_without_a_majority_of_sentinels_no_failover_happens(
     # > eventually within 2s s1.status.primary_state != "ok"
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(planc.node(store, "s1"))["primary_state"] != "ok",
-        within=2.0,
+        planc.node(store, "s1")["status"]["primary_state"] != "ok",
+        within=planc.quantity("2s"),
     )
 
     # > stays for 6s count(leaders(store)) == 0
     # facts: check, expectation
-    await s.stays(planc.count(planc.leaders(store)) == 0, seconds=6.0)
+    await s.stays(planc.count(planc.leaders(store)) == 0, seconds=planc.quantity("6s"))

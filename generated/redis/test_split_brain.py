@@ -63,7 +63,7 @@ careful_visits = planc.workload(
 )
 
 
-# > scenario "with the defaults, it keeps acknowledging writes throughout...
+# > scenario "with the defaults, it keeps acknowledging writes throughout the partition" {
 @planc.scenario(
     PLAN,
     "with the defaults, it keeps acknowledging writes throughout the partition",
@@ -78,33 +78,37 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     s: planc.Scenario,
 ) -> None:
 
-    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
     await s.wait_until(
         planc.both(
-            planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
-            planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
+            planc.node(store, "s1")["status"]["sentinels"] == 3,
+            planc.node(store, "s1")["status"]["replicas"] == 2,
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > run visits for 8s {
     # facts: workload=visits
-    async with s.run(visits, seconds=8.0) as run:
+    async with s.run(visits, seconds=planc.quantity("8s")) as run:
         # > at 1s partition n1 | others for 6s
         # facts: fault=partition
         run.at(
-            1.0,
-            planc.partition(planc.node(store, "n1"), planc.others(), seconds=6.0),
+            planc.quantity("1s"),
+            planc.partition(
+                planc.node(store, "n1"),
+                planc.others(),
+                seconds=planc.quantity("6s"),
+            ),
         )
 
-    # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    # > eventually within 20s n1.status.role == "replica" and all(followers(store).status.linked)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(store, "n1"))["role"] == "replica",
-            planc.all_(planc.status_of(planc.followers(store))["linked"]),
+            planc.node(store, "n1")["status"]["role"] == "replica",
+            planc.all_(planc.followers(store)["status"]["linked"]),
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > let kept = call sets.read("visits-0") on leader(store)
@@ -134,7 +138,7 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-# > scenario "a primary that requires a replica loses no more than the al...
+# > scenario "a primary that requires a replica loses no more than the allowed lag" {
 @planc.scenario(
     PLAN,
     "a primary that requires a replica loses no more than the allowed lag",
@@ -149,33 +153,37 @@ async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
     s: planc.Scenario,
 ) -> None:
 
-    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
     await s.wait_until(
         planc.both(
-            planc.status_of(planc.node(careful, "s1"))["sentinels"] == 3,
-            planc.status_of(planc.node(careful, "s1"))["replicas"] == 2,
+            planc.node(careful, "s1")["status"]["sentinels"] == 3,
+            planc.node(careful, "s1")["status"]["replicas"] == 2,
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > run careful_visits for 8s {
     # facts: workload=careful_visits
-    async with s.run(careful_visits, seconds=8.0) as run:
+    async with s.run(careful_visits, seconds=planc.quantity("8s")) as run:
         # > at 1s partition n1 | others for 6s
         # facts: fault=partition
         run.at(
-            1.0,
-            planc.partition(planc.node(careful, "n1"), planc.others(), seconds=6.0),
+            planc.quantity("1s"),
+            planc.partition(
+                planc.node(careful, "n1"),
+                planc.others(),
+                seconds=planc.quantity("6s"),
+            ),
         )
 
-    # > eventually within 20s n1.status.role == "replica" and all(followers(c...
+    # > eventually within 20s n1.status.role == "replica" and all(followers(careful).status.linked)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
-            planc.all_(planc.status_of(planc.followers(careful))["linked"]),
+            planc.node(careful, "n1")["status"]["role"] == "replica",
+            planc.all_(planc.followers(careful)["status"]["linked"]),
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > let kept = call sets.read("careful_visits-0") on leader(careful)

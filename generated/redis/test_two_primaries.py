@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "A paused Redis primary resumes without knowing that it was repl...
+# > plan "A paused Redis primary resumes without knowing that it was replaced" {
 PLAN = planc.plan(
     "A paused Redis primary resumes without knowing that it was replaced",
     source="plans/redis/two_primaries.plan",
@@ -77,30 +77,33 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
     s: planc.Scenario,
 ) -> None:
 
-    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
     await s.wait_until(
         planc.both(
-            planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
-            planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
+            planc.node(store, "s1")["status"]["sentinels"] == 3,
+            planc.node(store, "s1")["status"]["replicas"] == 2,
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > run visits for 8s {
     # facts: workload=visits
-    async with s.run(visits, seconds=8.0) as run:
+    async with s.run(visits, seconds=planc.quantity("8s")) as run:
         # > at 1s pause n1 for 4s
         # facts: fault=pause
-        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.pause(planc.node(store, "n1"), seconds=planc.quantity("4s")),
+        )
 
-    # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    # > eventually within 20s n1.status.role == "replica" and all(followers(store).status.linked)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(store, "n1"))["role"] == "replica",
-            planc.all_(planc.status_of(planc.followers(store))["linked"]),
+            planc.node(store, "n1")["status"]["role"] == "replica",
+            planc.all_(planc.followers(store)["status"]["linked"]),
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > expect count(leaders(store)) == 1
@@ -112,7 +115,7 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-# > scenario "a primary that requires a replica keeps its acknowledged wr...
+# > scenario "a primary that requires a replica keeps its acknowledged writes" {
 @planc.scenario(
     PLAN,
     "a primary that requires a replica keeps its acknowledged writes",
@@ -126,27 +129,27 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     s: planc.Scenario,
 ) -> None:
 
-    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
     await s.wait_until(
         planc.both(
-            planc.status_of(planc.node(careful, "s1"))["sentinels"] == 3,
-            planc.status_of(planc.node(careful, "s1"))["replicas"] == 2,
+            planc.node(careful, "s1")["status"]["sentinels"] == 3,
+            planc.node(careful, "s1")["status"]["replicas"] == 2,
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > run careful_visits for 1s
     # facts: workload=careful_visits
-    async with s.run(careful_visits, seconds=1.0):
+    async with s.run(careful_visits, seconds=planc.quantity("1s")):
         pass
 
-    # > wait until min(followers(careful).status.offset) == n1.status.offset ...
+    # > wait until min(followers(careful).status.offset) == n1.status.offset within 5s
     await s.wait_until(
         planc.min_(
-            planc.status_of(planc.followers(careful))["offset"],
+            planc.followers(careful)["status"]["offset"],
         )
-        == planc.status_of(planc.node(careful, "n1"))["offset"],
-        within=5.0,
+        == planc.node(careful, "n1")["status"]["offset"],
+        within=planc.quantity("5s"),
     )
 
     # > pause n1
@@ -155,11 +158,12 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
 
     # > wait until s1.status.primary != n1.ip within 20s
     await s.wait_until(
-        planc.status_of(
-            planc.node(careful, "s1"),
-        )["primary"]
+        planc.node(
+            careful,
+            "s1",
+        )["status"]["primary"]
         != planc.node(careful, "n1")["ip"],
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > resume n1
@@ -168,8 +172,8 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
 
     # > wait until n1.status.replicas == 0 within 5s
     await s.wait_until(
-        planc.status_of(planc.node(careful, "n1"))["replicas"] == 0,
-        within=5.0,
+        planc.node(careful, "n1")["status"]["replicas"] == 0,
+        within=planc.quantity("5s"),
     )
 
     # > expect count(leaders(careful)) == 2
@@ -178,17 +182,17 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
 
     # > run careful_visits for 3s
     # facts: workload=careful_visits
-    async with s.run(careful_visits, seconds=3.0):
+    async with s.run(careful_visits, seconds=planc.quantity("3s")):
         pass
 
-    # > eventually within 20s n1.status.role == "replica" and all(followers(c...
+    # > eventually within 20s n1.status.role == "replica" and all(followers(careful).status.linked)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
-            planc.all_(planc.status_of(planc.followers(careful))["linked"]),
+            planc.node(careful, "n1")["status"]["role"] == "replica",
+            planc.all_(planc.followers(careful)["status"]["linked"]),
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > expect count(leaders(careful)) == 1

@@ -75,33 +75,37 @@ handed_over = planc.workload(
 )
 async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -> None:
 
-    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
     await s.wait_until(
         planc.both(
-            planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
-            planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
+            planc.node(store, "s1")["status"]["sentinels"] == 3,
+            planc.node(store, "s1")["status"]["replicas"] == 2,
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > run counted for 8s {
     # facts: workload=counted
-    async with s.run(counted, seconds=8.0) as run:
+    async with s.run(counted, seconds=planc.quantity("8s")) as run:
         # > at 1s partition n1 | others for 6s
         # facts: fault=partition
         run.at(
-            1.0,
-            planc.partition(planc.node(store, "n1"), planc.others(), seconds=6.0),
+            planc.quantity("1s"),
+            planc.partition(
+                planc.node(store, "n1"),
+                planc.others(),
+                seconds=planc.quantity("6s"),
+            ),
         )
 
-    # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    # > eventually within 20s n1.status.role == "replica" and all(followers(store).status.linked)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(store, "n1"))["role"] == "replica",
-            planc.all_(planc.status_of(planc.followers(store))["linked"]),
+            planc.node(store, "n1")["status"]["role"] == "replica",
+            planc.all_(planc.followers(store)["status"]["linked"]),
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > let kept = call replicated_sets.read("counted-0") on leader(store)
@@ -144,22 +148,22 @@ async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -
 )
 async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
 
-    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
     await s.wait_until(
         planc.both(
-            planc.status_of(planc.node(strict, "s1"))["sentinels"] == 3,
-            planc.status_of(planc.node(strict, "s1"))["replicas"] == 2,
+            planc.node(strict, "s1")["status"]["sentinels"] == 3,
+            planc.node(strict, "s1")["status"]["replicas"] == 2,
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > run handed_over for 8s {
     # facts: workload=handed_over
-    async with s.run(handed_over, seconds=8.0) as run:
+    async with s.run(handed_over, seconds=planc.quantity("8s")) as run:
         # > at 2s call sentinel_admin.failover() on s1
         # facts: check
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.do_call(
                 redis.sentinel_admin,
                 "failover",
@@ -167,30 +171,27 @@ async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
             ),
         )
 
-    # > eventually within 10s n1.status.role == "replica" and count(leaders(s...
+    # > eventually within 10s n1.status.role == "replica" and count(leaders(strict)) == 1
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(strict, "n1"))["role"] == "replica",
+            planc.node(strict, "n1")["status"]["role"] == "replica",
             planc.count(planc.leaders(strict)) == 1,
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > expect s1.status.primary != n1.ip
     # facts: check, expectation
     await s.expect(
-        planc.status_of(
-            planc.node(strict, "s1"),
-        )["primary"]
-        != planc.node(strict, "n1")["ip"],
+        planc.node(strict, "s1")["status"]["primary"] != planc.node(strict, "n1")["ip"],
     )
 
     # > eventually within 5s all(followers(strict).status.linked)
     # facts: check, expectation
     await s.eventually(
-        planc.all_(planc.status_of(planc.followers(strict))["linked"]),
-        within=5.0,
+        planc.all_(planc.followers(strict)["status"]["linked"]),
+        within=planc.quantity("5s"),
     )
 
     # > let kept = call replicated_sets.read("handed_over-0") on leader(strict)

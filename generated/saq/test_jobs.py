@@ -38,7 +38,7 @@ producer = planc.client(
     python="jobs:Producer",
     port="redis",
     operations=[planc.operation("add", ["element"]), planc.operation("read", [])],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )
 
 # > cluster jobs {
@@ -54,7 +54,7 @@ submissions = planc.workload(
     on=jobs,
     client=producer,
     clients=2,
-    rate=15.0,
+    rate=planc.quantity("15/s"),
     mix={"add": 1.0},
 )
 
@@ -71,13 +71,16 @@ async def test_the_jobs_of_a_crashed_worker_run_again(s: planc.Scenario) -> None
 
     # > run submissions for 4s {
     # facts: workload=submissions
-    async with s.run(submissions, seconds=4.0) as run:
+    async with s.run(submissions, seconds=planc.quantity("4s")) as run:
         # > at 2s crash w1 for 1s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.node(jobs, "w1"), seconds=1.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.node(jobs, "w1"), seconds=planc.quantity("1s")),
+        )
 
     # > wait 15s
-    await s.wait(15.0)
+    await s.wait(planc.quantity("15s"))
 
     # > expect history is at-least-once
     # facts: check, expectation, history, property=at-least-once
@@ -98,7 +101,7 @@ async def test_accepted_jobs_survive_a_power_cut_of_the_broker(
 
     # > run submissions for 4s {
     # facts: workload=submissions
-    async with s.run(submissions, seconds=4.0) as run:
+    async with s.run(submissions, seconds=planc.quantity("4s")) as run:
         # > at 2500ms lose unsynced writes of broker
         # facts: fault=lose_unsynced
         run.at(
@@ -108,10 +111,10 @@ async def test_accepted_jobs_survive_a_power_cut_of_the_broker(
 
         # > at 3s start broker
         # facts: fault=start
-        run.at(3.0, planc.start(planc.node(jobs, "broker")))
+        run.at(planc.quantity("3s"), planc.start(planc.node(jobs, "broker")))
 
     # > wait 15s
-    await s.wait(15.0)
+    await s.wait(planc.quantity("15s"))
 
     # > expect history is at-least-once
     # facts: check, expectation, history, property=at-least-once

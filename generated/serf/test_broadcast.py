@@ -42,15 +42,15 @@ async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
-        within=40.0,
+        planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
+        within=planc.quantity("40s"),
     )
 
     # > crash n3
     # facts: fault=crash
     await s.do(planc.crash(planc.node(town, "n3")))
 
-    # > exec "serf event -rpc-addr={n1.ip}:7373 -coalesce=false the-shop-is-o...
+    # > exec "serf event -rpc-addr={n1.ip}:7373 -coalesce=false the-shop-is-open" on n1
     # facts: check
     await s.exec(
         planc.text(
@@ -67,11 +67,11 @@ async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
         # facts: check, expectation
         await s.eventually(
             planc.contains(planc.log_of(n), "user-event: the-shop-is-open"),
-            within=40.0,
+            within=planc.quantity("40s"),
         )
 
 
-# > scenario "with 30% of the agents dead, the others detect it and still...
+# > scenario "with 30% of the agents dead, the others detect it and still communicate" {
 @planc.scenario(
     PLAN,
     "with 30% of the agents dead, the others detect it and still communicate",
@@ -87,8 +87,8 @@ async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
-        within=40.0,
+        planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
+        within=planc.quantity("40s"),
     )
 
     # > crash any 6 of town
@@ -98,18 +98,18 @@ async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
     # > eventually within 25s min(running(town).status.failed) == 6
     # facts: check, expectation
     await s.eventually(
-        planc.min_(planc.status_of(planc.running(town))["failed"]) == 6,
-        within=25.0,
+        planc.min_(planc.running(town)["status"]["failed"]) == 6,
+        within=planc.quantity("25s"),
     )
 
     # > expect min(running(town).status.alive) == 14
     # facts: check, expectation
-    await s.expect(planc.min_(planc.status_of(planc.running(town))["alive"]) == 14)
+    await s.expect(planc.min_(planc.running(town)["status"]["alive"]) == 14)
 
     # > let teller = any 1 of running(town)
     teller = await s.fetch("teller", planc.any_of(1, planc.running(town)))
 
-    # > exec "serf event -rpc-addr={teller.ip}:7373 -coalesce=false we-are-fo...
+    # > exec "serf event -rpc-addr={teller.ip}:7373 -coalesce=false we-are-fourteen" on teller
     # facts: check
     await s.exec(
         planc.text(
@@ -126,5 +126,5 @@ async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
         # facts: check, expectation
         await s.eventually(
             planc.contains(planc.log_of(n), "user-event: we-are-fourteen"),
-            within=40.0,
+            within=planc.quantity("40s"),
         )

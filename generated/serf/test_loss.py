@@ -28,7 +28,7 @@ town = planc.cluster(
 )
 
 
-# > scenario "under loss all agents detect a dead agent, and no live agen...
+# > scenario "under loss all agents detect a dead agent, and no live agent is declared dead" {
 @planc.scenario(
     PLAN,
     "under loss all agents detect a dead agent, and no live agent is declared dead",
@@ -45,27 +45,27 @@ async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
-        within=40.0,
+        planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
+        within=planc.quantity("40s"),
     )
 
     # > over 35s {
-    async with s.over(35.0) as run:
+    async with s.over(planc.quantity("35s")) as run:
         # > drop 5% on links of town
         # facts: fault=drop
         run.do(planc.drop(planc.links_of(town), planc.quantity("5%")))
 
         # > at 10s crash n7
         # facts: fault=crash
-        run.at(10.0, planc.crash(planc.node(town, "n7")))
+        run.at(planc.quantity("10s"), planc.crash(planc.node(town, "n7")))
 
         # > at 10s eventually within 25s min(running(town).status.failed) == 1
         # facts: check, expectation
         run.at(
-            10.0,
+            planc.quantity("10s"),
             planc.do_eventually(
-                planc.min_(planc.status_of(planc.running(town))["failed"]) == 1,
-                within=25.0,
+                planc.min_(planc.running(town)["status"]["failed"]) == 1,
+                within=planc.quantity("25s"),
             ),
         )
 
@@ -92,15 +92,15 @@ async def test_under_loss_an_event_reaches_all_agents(s: planc.Scenario) -> None
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
-        within=40.0,
+        planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
+        within=planc.quantity("40s"),
     )
 
     # > drop 5% on links of town
     # facts: fault=drop
     await s.do(planc.drop(planc.links_of(town), planc.quantity("5%")))
 
-    # > exec "serf event -rpc-addr={n1.ip}:7373 -coalesce=false the-shop-is-o...
+    # > exec "serf event -rpc-addr={n1.ip}:7373 -coalesce=false the-shop-is-open" on n1
     # facts: check
     await s.exec(
         planc.text(
@@ -117,5 +117,5 @@ async def test_under_loss_an_event_reaches_all_agents(s: planc.Scenario) -> None
         # facts: check, expectation
         await s.eventually(
             planc.contains(planc.log_of(n), "user-event: the-shop-is-open"),
-            within=40.0,
+            within=planc.quantity("40s"),
         )

@@ -51,19 +51,19 @@ async def test_all_agents_find_each_other(s: planc.Scenario, size: planc.Expr) -
     # > eventually within 40s min(nodes(place).status.alive) == size
     # facts: check, expectation
     await s.eventually(
-        planc.min_(planc.status_of(planc.nodes_of(place))["alive"]) == size,
-        within=40.0,
+        planc.min_(planc.nodes_of(place)["status"]["alive"]) == size,
+        within=planc.quantity("40s"),
     )
 
     # > stays for 3s min(nodes(place).status.alive) == size
     # facts: check, expectation
     await s.stays(
-        planc.min_(planc.status_of(planc.nodes_of(place))["alive"]) == size,
-        seconds=3.0,
+        planc.min_(planc.nodes_of(place)["status"]["alive"]) == size,
+        seconds=planc.quantity("3s"),
     )
 
 
-# > scenario "all agents detect a killed agent, and no other is declared ...
+# > scenario "all agents detect a killed agent, and no other is declared dead" {
 @planc.scenario(
     PLAN,
     "all agents detect a killed agent, and no other is declared dead",
@@ -80,8 +80,8 @@ async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
-        within=40.0,
+        planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
+        within=planc.quantity("40s"),
     )
 
     # > crash n7
@@ -91,8 +91,8 @@ async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
     # > eventually within 25s min(running(town).status.failed) == 1
     # facts: check, expectation
     await s.eventually(
-        planc.min_(planc.status_of(planc.running(town))["failed"]) == 1,
-        within=25.0,
+        planc.min_(planc.running(town)["status"]["failed"]) == 1,
+        within=planc.quantity("25s"),
     )
 
     # > let dead = python "agents:declared_dead"(log(town))
@@ -118,8 +118,8 @@ async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> No
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
-        within=40.0,
+        planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
+        within=planc.quantity("40s"),
     )
 
     # > crash n7
@@ -128,8 +128,8 @@ async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> No
 
     # > wait until min(running(town).status.failed) == 1 within 40s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.running(town))["failed"]) == 1,
-        within=40.0,
+        planc.min_(planc.running(town)["status"]["failed"]) == 1,
+        within=planc.quantity("40s"),
     )
 
     # > start n7
@@ -139,10 +139,10 @@ async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> No
     # > eventually within 20s min(nodes(town).status.alive) == 20
     # facts: check, expectation
     await s.eventually(
-        planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
-        within=20.0,
+        planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
+        within=planc.quantity("20s"),
     )
 
     # > expect max(nodes(town).status.failed) == 0
     # facts: check, expectation
-    await s.expect(planc.max_(planc.status_of(planc.nodes_of(town))["failed"]) == 0)
+    await s.expect(planc.max_(planc.nodes_of(town)["status"]["failed"]) == 0)

@@ -29,7 +29,7 @@ town = planc.cluster(
 )
 
 
-# > scenario "each half sees only its own members, and the halves merge a...
+# > scenario "each half sees only its own members, and the halves merge after the heal" {
 @planc.scenario(
     PLAN,
     "each half sees only its own members, and the halves merge after the heal",
@@ -45,8 +45,8 @@ async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
     await s.wait_until(
-        planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
-        within=40.0,
+        planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
+        within=planc.quantity("40s"),
     )
 
     # > partition zone east of town | zone west of town
@@ -56,15 +56,15 @@ async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
     # > eventually within 60s max(nodes(town).status.alive) == 10
     # facts: check, expectation
     await s.eventually(
-        planc.max_(planc.status_of(planc.nodes_of(town))["alive"]) == 10,
-        within=60.0,
+        planc.max_(planc.nodes_of(town)["status"]["alive"]) == 10,
+        within=planc.quantity("60s"),
     )
 
     # > stays for 2s min(nodes(town).status.alive) == 10
     # facts: check, expectation
     await s.stays(
-        planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 10,
-        seconds=2.0,
+        planc.min_(planc.nodes_of(town)["status"]["alive"]) == 10,
+        seconds=planc.quantity("2s"),
     )
 
     # > heal
@@ -73,10 +73,10 @@ async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
     # > eventually within 40s min(nodes(town).status.alive) == 20
     # facts: check, expectation
     await s.eventually(
-        planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
-        within=40.0,
+        planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
+        within=planc.quantity("40s"),
     )
 
     # > expect max(nodes(town).status.failed) == 0
     # facts: check, expectation
-    await s.expect(planc.max_(planc.status_of(planc.nodes_of(town))["failed"]) == 0)
+    await s.expect(planc.max_(planc.nodes_of(town)["status"]["failed"]) == 0)

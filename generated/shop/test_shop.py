@@ -52,7 +52,11 @@ shoppers = planc.workload(
     on=front,
     client=shop.counter,
     clients=4,
-    rate=planc.ramp(10.0, 40.0, over=5.0),
+    rate=planc.ramp(
+        planc.quantity("10/s"),
+        planc.quantity("40/s"),
+        over=planc.quantity("5s"),
+    ),
     mix={"price": 1.0},
 )
 
@@ -99,13 +103,13 @@ async def test_role_with_on_gets(
     # facts: check
     token = await s.call(shop.counter, "issue", role, may_fail=True)
 
-    # > let reply = http method "{url(front, http)}{path}" header Authorizati...
+    # > let reply = http method "{url(front, http)}{path}" header Authorization "Bearer {token}" timeout 2s
     # facts: check
     reply = await s.http(
         method,
         planc.text(planc.url(front, "http"), path),
         headers={"Authorization": planc.text("Bearer ", token)},
-        timeout=2.0,
+        timeout=planc.quantity("2s"),
         may_fail=True,
     )
 
@@ -128,7 +132,7 @@ async def test_role_with_on_gets(
 )
 async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
 
-    # > let reply = http GET "{url(front, http)}/items/1" header Authorizatio...
+    # > let reply = http GET "{url(front, http)}/items/1" header Authorization "Bearer forged"
     # facts: check
     reply = await s.http(
         "GET",
@@ -175,7 +179,7 @@ async def test_a_price_is_shown_although_the_price_service_fails(
 
     # > run shoppers for 8s
     # facts: workload=shoppers
-    async with s.run(shoppers, seconds=8.0):
+    async with s.run(shoppers, seconds=planc.quantity("8s")):
         pass
 
     # > expect len(billing.requests) > 50

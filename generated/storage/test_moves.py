@@ -57,7 +57,7 @@ def slow_motion() -> planc.Action:
     )
 
 
-# > let moments = [25ms, 75ms, 125ms, 175ms, 225ms, 275ms, 325ms, 375ms, ...
+# > let moments = [25ms, 75ms, 125ms, 175ms, 225ms, 275ms, 325ms, 375ms, 425ms, 475ms, 525ms, 575ms, 625ms, 675ms, 725ms]
 moments = planc.let(
     "moments",
     [
@@ -93,15 +93,15 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
 
     # > run traffic for 1s
     # facts: workload=traffic
-    async with s.run(traffic, seconds=1.0):
+    async with s.run(traffic, seconds=planc.quantity("1s")):
         pass
 
     # > run traffic until gate.status.moves > 25 within 30s {
     # facts: workload=traffic
     async with s.run(
         traffic,
-        until=planc.status_of(planc.node(store, "gate"))["moves"] > 25,
-        seconds=30.0,
+        until=planc.node(store, "gate")["status"]["moves"] > 25,
+        seconds=planc.quantity("30s"),
     ) as run:
         # > slow links of slow by 20ms
         # facts: fault=slow
@@ -151,7 +151,7 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
     await s.expect(planc.availability() == planc.quantity("100%"))
 
 
-# > scenario "whenever {machine} {ends} during a move, nothing is lost or...
+# > scenario "whenever {machine} {ends} during a move, nothing is lost or orphaned" {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -225,14 +225,14 @@ async def test_whenever_during_a_move_nothing_is_lost_or_orphaned(
                 planc.do_call(tiers.objects, "read", key),
                 planc.var("value") == "precious",
             ),
-            within=10.0,
+            within=planc.quantity("10s"),
         )
 
-        # > eventually within 10s fast.status.blobs + slow.status.blobs + tape.st...
+        # > eventually within 10s fast.status.blobs + slow.status.blobs + tape.status.blobs == gate.status.objects
         # facts: check, expectation
         await s.eventually(
-            planc.status_of(planc.node(store, "fast"))["blobs"] + planc.status_of(planc.node(store, "slow"))["blobs"] + planc.status_of(planc.node(store, "tape"))["blobs"] == planc.status_of(planc.node(store, "gate"))["objects"],
-            within=10.0,
+            planc.node(store, "fast")["status"]["blobs"] + planc.node(store, "slow")["status"]["blobs"] + planc.node(store, "tape")["status"]["blobs"] == planc.node(store, "gate")["status"]["objects"],
+            within=planc.quantity("10s"),
         )  # fmt: skip
 
 
@@ -251,7 +251,7 @@ async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
 
     # > run traffic for 2s
     # facts: workload=traffic
-    async with s.run(traffic, seconds=2.0):
+    async with s.run(traffic, seconds=planc.quantity("2s")):
         pass
 
     # > flip 3 bits in "index/*" of gate
@@ -268,7 +268,7 @@ async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
 
     # > run traffic for 1s
     # facts: workload=traffic
-    async with s.run(traffic, seconds=1.0):
+    async with s.run(traffic, seconds=planc.quantity("1s")):
         pass
 
     # > truncate "index/*" of gate
@@ -281,7 +281,7 @@ async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
 
     # > run traffic for 1s
     # facts: workload=traffic
-    async with s.run(traffic, seconds=1.0):
+    async with s.run(traffic, seconds=planc.quantity("1s")):
         pass
 
     # > delete "index/*" of gate
@@ -301,7 +301,7 @@ async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
     await s.expect(planc.history().is_("linearizable"))
 
 
-# > scenario "during a tier outage the other tiers serve, and its objects...
+# > scenario "during a tier outage the other tiers serve, and its objects return with it" {
 @planc.scenario(
     PLAN,
     "during a tier outage the other tiers serve, and its objects return with it",
@@ -316,10 +316,13 @@ async def test_during_a_tier_outage_the_other_tiers_serve_and_its_objects(
 
     # > run traffic for 6s {
     # facts: workload=traffic
-    async with s.run(traffic, seconds=6.0) as run:
+    async with s.run(traffic, seconds=planc.quantity("6s")) as run:
         # > at 2s crash fast for 2s
         # facts: fault=crash
-        run.at(2.0, planc.crash(planc.node(store, "fast"), seconds=2.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.crash(planc.node(store, "fast"), seconds=planc.quantity("2s")),
+        )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable

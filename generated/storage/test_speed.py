@@ -45,7 +45,7 @@ large = planc.workload(
     on=store,
     client=volumes.blocks,
     clients=8,
-    rate=60.0,
+    rate=planc.quantity("60/s"),
     mix={
         "read": 0.9,
         "write": 0.1,
@@ -55,7 +55,7 @@ large = planc.workload(
 )
 
 
-# > scenario "throughput exceeds 50 MB a second, and 10 MB a second while...
+# > scenario "throughput exceeds 50 MB a second, and 10 MB a second while nodes fail" {
 @planc.scenario(
     PLAN,
     "throughput exceeds 50 MB a second, and 10 MB a second while nodes fail",
@@ -76,14 +76,20 @@ async def test_throughput_exceeds_50_mb_a_second_and_10_mb_a_second_while(
 
     # > run large for 15s {
     # facts: workload=large
-    async with s.run(large, seconds=15.0) as run:
+    async with s.run(large, seconds=planc.quantity("15s")) as run:
         # > at 6s crash any 1 of store for 2s
         # facts: fault=crash
-        run.at(6.0, planc.crash(planc.any_of(1, store), seconds=2.0))
+        run.at(
+            planc.quantity("6s"),
+            planc.crash(planc.any_of(1, store), seconds=planc.quantity("2s")),
+        )
 
         # > at 11s pause any 1 of store for 1s
         # facts: fault=pause
-        run.at(11.0, planc.pause(planc.any_of(1, store), seconds=1.0))
+        run.at(
+            planc.quantity("11s"),
+            planc.pause(planc.any_of(1, store), seconds=planc.quantity("1s")),
+        )
 
     # > expect throughput in bytes on large outside faults >= 50MB/s
     # facts: expectation, measure=throughput in bytes
@@ -110,6 +116,4 @@ async def test_throughput_exceeds_50_mb_a_second_and_10_mb_a_second_while(
 
     # > expect max(nodes(store).status.amplification) < 1.5
     # facts: check, expectation
-    await s.expect(
-        planc.max_(planc.status_of(planc.nodes_of(store))["amplification"]) < 1.5,
-    )
+    await s.expect(planc.max_(planc.nodes_of(store)["status"]["amplification"]) < 1.5)

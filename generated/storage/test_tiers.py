@@ -56,7 +56,7 @@ sudden = planc.workload(
     "sudden",
     on=store,
     client=tiers.objects,
-    rate=3.0,
+    rate=planc.quantity("3/s"),
     mix={"read": 1.0},
     keys=planc.keys(1, "uniform", name="sudden"),
 )
@@ -116,7 +116,7 @@ async def test_settings_that_have_are_refused(
     says: planc.Expr,
 ) -> None:
 
-    # > let reply = http PUT "{url(gate, http)}/settings" json { tiers: tiers...
+    # > let reply = http PUT "{url(gate, http)}/settings" json { tiers: tiers, hot: hot, cold: cold, window: 10 }
     # facts: check
     reply = await s.http(
         "PUT",
@@ -163,7 +163,7 @@ async def test_every_read_is_counted_under_concurrency(s: planc.Scenario) -> Non
     await s.expect(use["reads"] == 500)
 
 
-# > scenario "hot objects are promoted, cold objects are demoted, and the...
+# > scenario "hot objects are promoted, cold objects are demoted, and the rest stay" {
 @planc.scenario(
     PLAN,
     "hot objects are promoted, cold objects are demoted, and the rest stay",
@@ -186,7 +186,7 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
 
     # > run steady for 30s
     # facts: workload=steady
-    async with s.run(steady, seconds=30.0):
+    async with s.run(steady, seconds=planc.quantity("30s")):
         pass
 
     # > expect call objects.use("steady-0") has value.tier == "fast"
@@ -209,7 +209,7 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
 
     # > run steady, sudden for 10s
     # facts: workload=steady, workload=sudden
-    async with s.run(steady, sudden, seconds=10.0):
+    async with s.run(steady, sudden, seconds=planc.quantity("10s")):
         pass
 
     # > expect call objects.use("steady-0") has value.tier == "fast"
@@ -232,10 +232,10 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
 
     # > expect gate.status.moves == 4
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(store, "gate"))["moves"] == 4)
+    await s.expect(planc.node(store, "gate")["status"]["moves"] == 4)
 
 
-# > scenario "10 bytes at {storing} for a GB, read {reads} times at {read...
+# > scenario "10 bytes at {storing} for a GB, read {reads} times at {reading}, cost {total}" {
 @planc.scenario(
     PLAN,
     planc.text(

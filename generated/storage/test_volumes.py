@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "Three replicas survive node failures, partitions and flipped bi...
+# > plan "Three replicas survive node failures, partitions and flipped bits" {
 PLAN = planc.plan(
     "Three replicas survive node failures, partitions and flipped bits",
     source="plans/storage/volumes.plan",
@@ -53,7 +53,7 @@ archive = planc.workload(
 )
 
 
-# > scenario "the majority side of a partition accepts writes, and in an ...
+# > scenario "the majority side of a partition accepts writes, and in an even split neither side does" {
 @planc.scenario(
     PLAN,
     "the majority side of a partition accepts writes, and in an even split neither side does",
@@ -104,7 +104,7 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
             planc.do_call(volumes.blocks, "read", "a", on=planc.node(store, "n1")),
             planc.var("value") == "majority",
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > partition n1, n2 | n3, n4
@@ -139,7 +139,7 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
                 on=planc.node(store, "n1"),
             ),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
 
@@ -156,24 +156,35 @@ async def test_nodes_are_partitioned_and_rejoin_under_load(s: planc.Scenario) ->
 
     # > run traffic for 12s {
     # facts: workload=traffic
-    async with s.run(traffic, seconds=12.0) as run:
+    async with s.run(traffic, seconds=planc.quantity("12s")) as run:
         # > at 1s partition any 2 of store | others for 4s
         # facts: fault=partition
         run.at(
-            1.0,
-            planc.partition(planc.any_of(2, store), planc.others(), seconds=4.0),
+            planc.quantity("1s"),
+            planc.partition(
+                planc.any_of(2, store),
+                planc.others(),
+                seconds=planc.quantity("4s"),
+            ),
         )
 
         # > at 6s partition any 2 of store | others for 3s
         # facts: fault=partition
         run.at(
-            6.0,
-            planc.partition(planc.any_of(2, store), planc.others(), seconds=3.0),
+            planc.quantity("6s"),
+            planc.partition(
+                planc.any_of(2, store),
+                planc.others(),
+                seconds=planc.quantity("3s"),
+            ),
         )
 
         # > at 10s isolate any 1 of store for 1s
         # facts: fault=isolate
-        run.at(10.0, planc.isolate(planc.any_of(1, store), seconds=1.0))
+        run.at(
+            planc.quantity("10s"),
+            planc.isolate(planc.any_of(1, store), seconds=planc.quantity("1s")),
+        )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable
@@ -208,7 +219,7 @@ async def test_of_five_nodes_fail_at_once(s: planc.Scenario, lost: planc.Expr) -
 
     # > run traffic for 3s
     # facts: workload=traffic
-    async with s.run(traffic, seconds=3.0):
+    async with s.run(traffic, seconds=planc.quantity("3s")):
         pass
 
     # > expect history is linearizable
@@ -249,8 +260,8 @@ async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     # > eventually within 10s sum(running(store).status.copies) == 120
     # facts: check, expectation
     await s.eventually(
-        planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
-        within=10.0,
+        planc.sum_(planc.running(store)["status"]["copies"]) == 120,
+        within=planc.quantity("10s"),
     )
 
     # > crash n2
@@ -260,8 +271,8 @@ async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     # > eventually within 10s sum(running(store).status.copies) == 120
     # facts: check, expectation
     await s.eventually(
-        planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
-        within=10.0,
+        planc.sum_(planc.running(store)["status"]["copies"]) == 120,
+        within=planc.quantity("10s"),
     )
 
     # > crash n3
@@ -316,20 +327,20 @@ async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
 
     # > expect sum(running(store).status.copies) == 120
     # facts: check, expectation
-    await s.expect(planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120)
+    await s.expect(planc.sum_(planc.running(store)["status"]["copies"]) == 120)
 
     # > start late
     # facts: fault=start
     await s.do(planc.start(planc.node(store, "late")))
 
-    # > eventually within 10s late.status.copies >= 12 and sum(running(store)...
+    # > eventually within 10s late.status.copies >= 12 and sum(running(store).status.copies) == 120
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(store, "late"))["copies"] >= 12,
-            planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
+            planc.node(store, "late")["status"]["copies"] >= 12,
+            planc.sum_(planc.running(store)["status"]["copies"]) == 120,
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
 
@@ -366,6 +377,6 @@ async def test_flipped_bits_are_detected_and_repaired_from_another_node(
     # > eventually within 10s sum(nodes(store).status.damaged) == 0
     # facts: check, expectation
     await s.eventually(
-        planc.sum_(planc.status_of(planc.nodes_of(store))["damaged"]) == 0,
-        within=10.0,
+        planc.sum_(planc.nodes_of(store)["status"]["damaged"]) == 0,
+        within=planc.quantity("10s"),
     )

@@ -51,7 +51,10 @@ guests = planc.workload(
 async def test_it_greets_by_name(s: planc.Scenario) -> None:
 
     # > wait until count(running(door)) == 2 within 5s
-    await s.wait_until(planc.count(planc.running(door)) == 2, within=5.0)
+    await s.wait_until(
+        planc.count(planc.running(door)) == 2,
+        within=planc.quantity("5s"),
+    )
 
     # > let said = call hall.guest.greet() on n1
     # facts: check
@@ -140,14 +143,14 @@ async def test_greeting_leaks_neither_memory_nor_files(s: planc.Scenario) -> Non
 
     # > run guests for 6s {
     # facts: workload=guests
-    async with s.run(guests, seconds=6.0) as run:
+    async with s.run(guests, seconds=planc.quantity("6s")) as run:
         # > at 3s restart n2
         # facts: fault=restart
-        run.at(3.0, planc.restart(planc.node(door, "n2")))
+        run.at(planc.quantity("3s"), planc.restart(planc.node(door, "n2")))
 
     # > expect throughput >= 8/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput() >= 8.0)
+    await s.expect(planc.throughput() >= planc.quantity("8/s"))
 
     # > expect metric(n1, "greetings_total") > 0
     # facts: check, expectation

@@ -34,7 +34,7 @@ traffic = planc.workload(
     on=bus,
     client=amqtt.messages,
     clients=16,
-    rate=20.0,
+    rate=planc.quantity("20/s"),
     mix={
         "enqueue": 0.4,
         "dequeue": 0.6,
@@ -47,7 +47,7 @@ drain = planc.workload(
     on=bus,
     client=amqtt.messages,
     clients=1,
-    rate=20.0,
+    rate=planc.quantity("20/s"),
     mix={"dequeue": 1.0},
 )
 
@@ -65,7 +65,7 @@ async def test_a_partition_of_more_than_five_seconds_loses_a_message(
 
     # > run traffic for 12s {
     # facts: workload=traffic
-    async with s.run(traffic, seconds=12.0) as run:
+    async with s.run(traffic, seconds=planc.quantity("12s")) as run:
         # > slow links of all of bus by 200ms
         # facts: fault=slow
         run.do(planc.slow(planc.links_of(planc.all_of(bus)), planc.quantity("200ms")))
@@ -73,20 +73,20 @@ async def test_a_partition_of_more_than_five_seconds_loses_a_message(
         # > at 2s partition n1 -> broker for 7s
         # facts: fault=partition_one_way
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.partition_one_way(
                 planc.node(bus, "n1"),
                 planc.node(bus, "broker"),
-                seconds=7.0,
+                seconds=planc.quantity("7s"),
             ),
         )
 
     # > wait 10s
-    await s.wait(10.0)
+    await s.wait(planc.quantity("10s"))
 
     # > run drain for 8s
     # facts: workload=drain
-    async with s.run(drain, seconds=8.0):
+    async with s.run(drain, seconds=planc.quantity("8s")):
         pass
 
     # > expect history is not exactly-once
@@ -105,7 +105,7 @@ async def test_control_a_shorter_partition_loses_nothing(s: planc.Scenario) -> N
 
     # > run traffic for 12s {
     # facts: workload=traffic
-    async with s.run(traffic, seconds=12.0) as run:
+    async with s.run(traffic, seconds=planc.quantity("12s")) as run:
         # > slow links of all of bus by 200ms
         # facts: fault=slow
         run.do(planc.slow(planc.links_of(planc.all_of(bus)), planc.quantity("200ms")))
@@ -113,20 +113,20 @@ async def test_control_a_shorter_partition_loses_nothing(s: planc.Scenario) -> N
         # > at 2s partition n1 -> broker for 2s
         # facts: fault=partition_one_way
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.partition_one_way(
                 planc.node(bus, "n1"),
                 planc.node(bus, "broker"),
-                seconds=2.0,
+                seconds=planc.quantity("2s"),
             ),
         )
 
     # > wait 10s
-    await s.wait(10.0)
+    await s.wait(planc.quantity("10s"))
 
     # > run drain for 8s
     # facts: workload=drain
-    async with s.run(drain, seconds=8.0):
+    async with s.run(drain, seconds=planc.quantity("8s")):
         pass
 
     # > expect history is exactly-once

@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "beanstalkd 1.12 with -f0 fabricates a job after a crash, and lo...
+# > plan "beanstalkd 1.12 with -f0 fabricates a job after a crash, and loses jobs after a write error" {
 PLAN = planc.plan(
     "beanstalkd 1.12 with -f0 fabricates a job after a crash, and loses jobs after a write error",
     source="plans/track_record/beanstalkd_log.plan",
@@ -81,7 +81,10 @@ async def test_a_crash_before_the_body_is_written_leaves_a_job_of_zeros(
 
     # > eventually within 30s ready(n1)
     # facts: check, expectation
-    await s.eventually(planc.is_ready(planc.node(work, "n1")), within=30.0)
+    await s.eventually(
+        planc.is_ready(planc.node(work, "n1")),
+        within=planc.quantity("30s"),
+    )
 
     # > run three_jobs
     # facts: workload=three_jobs
@@ -97,7 +100,7 @@ async def test_a_crash_before_the_body_is_written_leaves_a_job_of_zeros(
     await s.expect(planc.history().is_not("queue-total"))
 
 
-# > scenario "jobs that are accepted after a write error are lost in a cr...
+# > scenario "jobs that are accepted after a write error are lost in a crash" {
 @planc.scenario(
     PLAN,
     "jobs that are accepted after a write error are lost in a crash",
@@ -139,7 +142,10 @@ async def test_jobs_that_are_accepted_after_a_write_error_are_lost_in_a(
 
     # > eventually within 30s ready(n1)
     # facts: check, expectation
-    await s.eventually(planc.is_ready(planc.node(work, "n1")), within=30.0)
+    await s.eventually(
+        planc.is_ready(planc.node(work, "n1")),
+        within=planc.quantity("30s"),
+    )
 
     # > run three_jobs
     # facts: workload=three_jobs
@@ -184,7 +190,10 @@ async def test_control_a_crash_after_the_body_is_written_is_harmless(
 
     # > eventually within 30s ready(n1)
     # facts: check, expectation
-    await s.eventually(planc.is_ready(planc.node(work, "n1")), within=30.0)
+    await s.eventually(
+        planc.is_ready(planc.node(work, "n1")),
+        within=planc.quantity("30s"),
+    )
 
     # > run three_jobs
     # facts: workload=three_jobs

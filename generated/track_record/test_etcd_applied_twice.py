@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "etcd pull request 14685: a member that is killed while it defra...
+# > plan "etcd pull request 14685: a member that is killed while it defragments applies some writes twice" {
 PLAN = planc.plan(
     "etcd pull request 14685: a member that is killed while it defragments applies some writes twice",
     source="plans/track_record/etcd_applied_twice.plan",
@@ -100,7 +100,7 @@ upkeep_fixed = planc.workload(
 )
 
 
-# > scenario "etcd 3.5.1 has the same applied index as the others but a h...
+# > scenario "etcd 3.5.1 has the same applied index as the others but a higher revision" {
 @planc.scenario(
     PLAN,
     "etcd 3.5.1 has the same applied index as the others but a higher revision",
@@ -113,24 +113,31 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
 ) -> None:
 
     # > wait until count(leaders(wheel)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(wheel)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > let victim = any 1 of followers(wheel)
     victim = await s.fetch("victim", planc.any_of(1, planc.followers(wheel)))
 
     # > run puts_wheel, upkeep_wheel for 25s {
     # facts: workload=puts_wheel, workload=upkeep_wheel
-    async with s.run(puts_wheel, upkeep_wheel, seconds=25.0) as run:
+    async with s.run(puts_wheel, upkeep_wheel, seconds=planc.quantity("25s")) as run:
         # > at 500ms slow disk of victim by 100ms for 24s
         # facts: fault=slow_disk
         run.at(
             planc.quantity("500ms"),
-            planc.slow_disk(victim, planc.quantity("100ms"), seconds=24.0),
+            planc.slow_disk(
+                victim,
+                planc.quantity("100ms"),
+                seconds=planc.quantity("24s"),
+            ),
         )
 
         # > at 2s repeat every 2500ms {
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.repeat_every(
                 planc.quantity("2500ms"),
                 # > crash victim for 300ms
@@ -140,22 +147,22 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
         )
 
     # > wait until count(leaders(wheel)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(wheel)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > eventually within 20s same(nodes(wheel).status.applied)
     # facts: check, expectation
     await s.eventually(
-        planc.same(planc.status_of(planc.nodes_of(wheel))["applied"]),
-        within=20.0,
+        planc.same(planc.nodes_of(wheel)["status"]["applied"]),
+        within=planc.quantity("20s"),
     )
 
     # > expect victim.status.revision > leader(wheel).status.revision
     # facts: check, expectation
     await s.expect(
-        planc.status_of(
-            victim,
-        )["revision"]
-        > planc.status_of(planc.leader(wheel))["revision"],
+        victim["status"]["revision"] > planc.leader(wheel)["status"]["revision"],
     )
 
 
@@ -170,24 +177,31 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
 async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(debian)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(debian)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > let victim = any 1 of followers(debian)
     victim = await s.fetch("victim", planc.any_of(1, planc.followers(debian)))
 
     # > run puts_debian, upkeep_debian for 25s {
     # facts: workload=puts_debian, workload=upkeep_debian
-    async with s.run(puts_debian, upkeep_debian, seconds=25.0) as run:
+    async with s.run(puts_debian, upkeep_debian, seconds=planc.quantity("25s")) as run:
         # > at 500ms slow disk of victim by 100ms for 24s
         # facts: fault=slow_disk
         run.at(
             planc.quantity("500ms"),
-            planc.slow_disk(victim, planc.quantity("100ms"), seconds=24.0),
+            planc.slow_disk(
+                victim,
+                planc.quantity("100ms"),
+                seconds=planc.quantity("24s"),
+            ),
         )
 
         # > at 2s repeat every 2500ms {
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.repeat_every(
                 planc.quantity("2500ms"),
                 # > crash victim for 300ms
@@ -197,18 +211,21 @@ async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> N
         )
 
     # > wait until count(leaders(debian)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(debian)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > eventually within 20s same(nodes(debian).status.applied)
     # facts: check, expectation
     await s.eventually(
-        planc.same(planc.status_of(planc.nodes_of(debian))["applied"]),
-        within=20.0,
+        planc.same(planc.nodes_of(debian)["status"]["applied"]),
+        within=planc.quantity("20s"),
     )
 
     # > expect same(nodes(debian).status.revision)
     # facts: check, expectation
-    await s.expect(planc.same(planc.status_of(planc.nodes_of(debian))["revision"]))
+    await s.expect(planc.same(planc.nodes_of(debian)["status"]["revision"]))
 
 
 # > scenario "control: etcd 3.5.21 has the same revision" {
@@ -222,24 +239,31 @@ async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> N
 async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(fixed)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(fixed)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(fixed)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > let victim = any 1 of followers(fixed)
     victim = await s.fetch("victim", planc.any_of(1, planc.followers(fixed)))
 
     # > run puts_fixed, upkeep_fixed for 25s {
     # facts: workload=puts_fixed, workload=upkeep_fixed
-    async with s.run(puts_fixed, upkeep_fixed, seconds=25.0) as run:
+    async with s.run(puts_fixed, upkeep_fixed, seconds=planc.quantity("25s")) as run:
         # > at 500ms slow disk of victim by 100ms for 24s
         # facts: fault=slow_disk
         run.at(
             planc.quantity("500ms"),
-            planc.slow_disk(victim, planc.quantity("100ms"), seconds=24.0),
+            planc.slow_disk(
+                victim,
+                planc.quantity("100ms"),
+                seconds=planc.quantity("24s"),
+            ),
         )
 
         # > at 2s repeat every 2500ms {
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.repeat_every(
                 planc.quantity("2500ms"),
                 # > crash victim for 300ms
@@ -249,15 +273,18 @@ async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> N
         )
 
     # > wait until count(leaders(fixed)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(fixed)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(fixed)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > eventually within 20s same(nodes(fixed).status.applied)
     # facts: check, expectation
     await s.eventually(
-        planc.same(planc.status_of(planc.nodes_of(fixed))["applied"]),
-        within=20.0,
+        planc.same(planc.nodes_of(fixed)["status"]["applied"]),
+        within=planc.quantity("20s"),
     )
 
     # > expect same(nodes(fixed).status.revision)
     # facts: check, expectation
-    await s.expect(planc.same(planc.status_of(planc.nodes_of(fixed))["revision"]))
+    await s.expect(planc.same(planc.nodes_of(fixed)["status"]["revision"]))

@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "Kleppmann 2016, Jepsen etcd 3.4.3: a lock does not exclude a ho...
+# > plan "Kleppmann 2016, Jepsen etcd 3.4.3: a lock does not exclude a holder that was paused" {
 PLAN = planc.plan(
     "Kleppmann 2016, Jepsen etcd 3.4.3: a lock does not exclude a holder that was paused",
     source="plans/track_record/etcd_lock.plan",
@@ -79,25 +79,34 @@ async def test_a_paused_lock_holder_overwrites_the_updates_of_others(
 
     # > run counting for 14s {
     # facts: workload=counting
-    async with s.run(counting, seconds=14.0) as run:
+    async with s.run(counting, seconds=planc.quantity("14s")) as run:
         # > at 1s pause leader(trusting) for 3s
         # facts: fault=pause
-        run.at(1.0, planc.pause(planc.leader(trusting), seconds=3.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.pause(planc.leader(trusting), seconds=planc.quantity("3s")),
+        )
 
         # > at 5s pause leader(trusting) for 3s
         # facts: fault=pause
-        run.at(5.0, planc.pause(planc.leader(trusting), seconds=3.0))
+        run.at(
+            planc.quantity("5s"),
+            planc.pause(planc.leader(trusting), seconds=planc.quantity("3s")),
+        )
 
         # > at 9s pause leader(trusting) for 3s
         # facts: fault=pause
-        run.at(9.0, planc.pause(planc.leader(trusting), seconds=3.0))
+        run.at(
+            planc.quantity("9s"),
+            planc.pause(planc.leader(trusting), seconds=planc.quantity("3s")),
+        )
 
     # > expect history is not counter-total
     # facts: check, expectation, history, property=counter-total
     await s.expect(planc.history().is_not("counter-total"))
 
 
-# > scenario "control: a holder whose writes are guarded by the lock over...
+# > scenario "control: a holder whose writes are guarded by the lock overwrites nothing" {
 @planc.scenario(
     PLAN,
     "control: a holder whose writes are guarded by the lock overwrites nothing",
@@ -112,18 +121,27 @@ async def test_control_a_holder_whose_writes_are_guarded_by_the_lock(
 
     # > run fenced_counting for 14s {
     # facts: workload=fenced_counting
-    async with s.run(fenced_counting, seconds=14.0) as run:
+    async with s.run(fenced_counting, seconds=planc.quantity("14s")) as run:
         # > at 1s pause leader(fenced) for 3s
         # facts: fault=pause
-        run.at(1.0, planc.pause(planc.leader(fenced), seconds=3.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.pause(planc.leader(fenced), seconds=planc.quantity("3s")),
+        )
 
         # > at 5s pause leader(fenced) for 3s
         # facts: fault=pause
-        run.at(5.0, planc.pause(planc.leader(fenced), seconds=3.0))
+        run.at(
+            planc.quantity("5s"),
+            planc.pause(planc.leader(fenced), seconds=planc.quantity("3s")),
+        )
 
         # > at 9s pause leader(fenced) for 3s
         # facts: fault=pause
-        run.at(9.0, planc.pause(planc.leader(fenced), seconds=3.0))
+        run.at(
+            planc.quantity("9s"),
+            planc.pause(planc.leader(fenced), seconds=planc.quantity("3s")),
+        )
 
     # > expect history is counter-total
     # facts: check, expectation, history, property=counter-total

@@ -72,25 +72,31 @@ linearizable = planc.workload(
 async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run serializable for 8s {
     # facts: workload=serializable
-    async with s.run(serializable, seconds=8.0) as run:
+    async with s.run(serializable, seconds=planc.quantity("8s")) as run:
         # > at 2s partition any 1 of followers(store) | others for 4s
         # facts: fault=partition
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
                 planc.others(),
-                seconds=4.0,
+                seconds=planc.quantity("4s"),
             ),
         )
 
     # > eventually within 10s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > expect history is not linearizable
     # facts: check, expectation, history, property=linearizable
@@ -101,7 +107,7 @@ async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
-# > scenario "control: linearizable reads of the same schedule are up to ...
+# > scenario "control: linearizable reads of the same schedule are up to date" {
 @planc.scenario(
     PLAN,
     "control: linearizable reads of the same schedule are up to date",
@@ -115,25 +121,31 @@ async def test_control_linearizable_reads_of_the_same_schedule_are_up_to(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > run linearizable for 8s {
     # facts: workload=linearizable
-    async with s.run(linearizable, seconds=8.0) as run:
+    async with s.run(linearizable, seconds=planc.quantity("8s")) as run:
         # > at 2s partition any 1 of followers(store) | others for 4s
         # facts: fault=partition
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.partition(
                 planc.any_of(1, planc.followers(store)),
                 planc.others(),
-                seconds=4.0,
+                seconds=planc.quantity("4s"),
             ),
         )
 
     # > eventually within 10s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable

@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "etcd issue 14370: a single member acknowledges writes that are ...
+# > plan "etcd issue 14370: a single member acknowledges writes that are not yet in its log" {
 PLAN = planc.plan(
     "etcd issue 14370: a single member acknowledges writes that are not yet in its log",
     source="plans/track_record/etcd_single_member.plan",
@@ -87,29 +87,32 @@ async def test_etcd_3_5_1_loses_an_acknowledged_write_in_a_power_loss(
 
     # > run on_wheel for 1s
     # facts: workload=on_wheel
-    async with s.run(on_wheel, seconds=1.0):
+    async with s.run(on_wheel, seconds=planc.quantity("1s")):
         pass
 
     # > wait 1s
-    await s.wait(1.0)
+    await s.wait(planc.quantity("1s"))
 
     # > slow disk of n1 by 10s
     # facts: fault=slow_disk
-    await s.do(planc.slow_disk(planc.node(wheel, "n1"), 10.0))
+    await s.do(planc.slow_disk(planc.node(wheel, "n1"), planc.quantity("10s")))
 
     # > run on_wheel for 2s {
     # facts: workload=on_wheel
-    async with s.run(on_wheel, seconds=2.0) as run:
+    async with s.run(on_wheel, seconds=planc.quantity("2s")) as run:
         # > at 1s lose unsynced writes of n1
         # facts: fault=lose_unsynced
-        run.at(1.0, planc.lose_unsynced(planc.node(wheel, "n1")))
+        run.at(planc.quantity("1s"), planc.lose_unsynced(planc.node(wheel, "n1")))
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 15s n1.status.leads
     # facts: check, expectation
-    await s.eventually(planc.status_of(planc.node(wheel, "n1"))["leads"], within=15.0)
+    await s.eventually(
+        planc.node(wheel, "n1")["status"]["leads"],
+        within=planc.quantity("15s"),
+    )
 
     # > expect some acknowledged write is lost
     # facts: check, durability, expectation
@@ -130,29 +133,32 @@ async def test_control_etcd_3_4_23_acknowledges_only_synced_writes(
 
     # > run on_debian for 1s
     # facts: workload=on_debian
-    async with s.run(on_debian, seconds=1.0):
+    async with s.run(on_debian, seconds=planc.quantity("1s")):
         pass
 
     # > wait 1s
-    await s.wait(1.0)
+    await s.wait(planc.quantity("1s"))
 
     # > slow disk of n1 by 10s
     # facts: fault=slow_disk
-    await s.do(planc.slow_disk(planc.node(debian, "n1"), 10.0))
+    await s.do(planc.slow_disk(planc.node(debian, "n1"), planc.quantity("10s")))
 
     # > run on_debian for 2s {
     # facts: workload=on_debian
-    async with s.run(on_debian, seconds=2.0) as run:
+    async with s.run(on_debian, seconds=planc.quantity("2s")) as run:
         # > at 1s lose unsynced writes of n1
         # facts: fault=lose_unsynced
-        run.at(1.0, planc.lose_unsynced(planc.node(debian, "n1")))
+        run.at(planc.quantity("1s"), planc.lose_unsynced(planc.node(debian, "n1")))
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 15s n1.status.leads
     # facts: check, expectation
-    await s.eventually(planc.status_of(planc.node(debian, "n1"))["leads"], within=15.0)
+    await s.eventually(
+        planc.node(debian, "n1")["status"]["leads"],
+        within=planc.quantity("15s"),
+    )
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation
@@ -173,29 +179,32 @@ async def test_control_etcd_3_5_21_acknowledges_only_synced_writes(
 
     # > run on_fixed for 1s
     # facts: workload=on_fixed
-    async with s.run(on_fixed, seconds=1.0):
+    async with s.run(on_fixed, seconds=planc.quantity("1s")):
         pass
 
     # > wait 1s
-    await s.wait(1.0)
+    await s.wait(planc.quantity("1s"))
 
     # > slow disk of n1 by 10s
     # facts: fault=slow_disk
-    await s.do(planc.slow_disk(planc.node(fixed, "n1"), 10.0))
+    await s.do(planc.slow_disk(planc.node(fixed, "n1"), planc.quantity("10s")))
 
     # > run on_fixed for 2s {
     # facts: workload=on_fixed
-    async with s.run(on_fixed, seconds=2.0) as run:
+    async with s.run(on_fixed, seconds=planc.quantity("2s")) as run:
         # > at 1s lose unsynced writes of n1
         # facts: fault=lose_unsynced
-        run.at(1.0, planc.lose_unsynced(planc.node(fixed, "n1")))
+        run.at(planc.quantity("1s"), planc.lose_unsynced(planc.node(fixed, "n1")))
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 15s n1.status.leads
     # facts: check, expectation
-    await s.eventually(planc.status_of(planc.node(fixed, "n1"))["leads"], within=15.0)
+    await s.eventually(
+        planc.node(fixed, "n1")["status"]["leads"],
+        within=planc.quantity("15s"),
+    )
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation

@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "etcd issue 18089: a watch misses a DELETE at the compaction rev...
+# > plan "etcd issue 18089: a watch misses a DELETE at the compaction revision" {
 PLAN = planc.plan(
     "etcd issue 18089: a watch misses a DELETE at the compaction revision",
     source="plans/track_record/etcd_watch.plan",
@@ -194,7 +194,7 @@ async def test_control_etcd_3_5_21_delivers_the_delete(s: planc.Scenario) -> Non
     await s.expect(events[0]["revision"] == deleted)
 
 
-# > scenario "control: etcd 3.5.1 delivers a DELETE that is newer than th...
+# > scenario "control: etcd 3.5.1 delivers a DELETE that is newer than the compaction" {
 @planc.scenario(
     PLAN,
     "control: etcd 3.5.1 delivers a DELETE that is newer than the compaction",

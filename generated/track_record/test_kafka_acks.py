@@ -22,7 +22,7 @@ PLAN = planc.plan(
 kafka = planc.library("@planc/kafka.plan")
 
 
-# > scenario "a partitioned leader loses the records that only it acknowl...
+# > scenario "a partitioned leader loses the records that only it acknowledged" {
 @planc.scenario(
     PLAN,
     "a partitioned leader loses the records that only it acknowledged",
@@ -48,12 +48,16 @@ async def test_a_partitioned_leader_loses_the_records_that_only_it(
 
     # > run kafka_load for 25s {
     # facts: workload=kafka_load
-    async with s.run(kafka.kafka_load, seconds=25.0) as run:
+    async with s.run(kafka.kafka_load, seconds=planc.quantity("25s")) as run:
         # > at 3s partition leader(kafka_nodes) | others for 15s
         # facts: fault=partition
         run.at(
-            3.0,
-            planc.partition(planc.leader(kafka_nodes), planc.others(), seconds=15.0),
+            planc.quantity("3s"),
+            planc.partition(
+                planc.leader(kafka_nodes),
+                planc.others(),
+                seconds=planc.quantity("15s"),
+            ),
         )
 
     # > eventually within 1min count(leaders(kafka_nodes)) == 1
@@ -68,7 +72,7 @@ async def test_a_partitioned_leader_loses_the_records_that_only_it(
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-# > scenario "control: records that all in-sync replicas acknowledged sur...
+# > scenario "control: records that all in-sync replicas acknowledged survive" {
 @planc.scenario(
     PLAN,
     "control: records that all in-sync replicas acknowledged survive",
@@ -95,12 +99,16 @@ async def test_control_records_that_all_in_sync_replicas_acknowledged(
 
     # > run kafka_load for 25s {
     # facts: workload=kafka_load
-    async with s.run(kafka.kafka_load, seconds=25.0) as run:
+    async with s.run(kafka.kafka_load, seconds=planc.quantity("25s")) as run:
         # > at 3s partition leader(kafka_nodes) | others for 15s
         # facts: fault=partition
         run.at(
-            3.0,
-            planc.partition(planc.leader(kafka_nodes), planc.others(), seconds=15.0),
+            planc.quantity("3s"),
+            planc.partition(
+                planc.leader(kafka_nodes),
+                planc.others(),
+                seconds=planc.quantity("15s"),
+            ),
         )
 
     # > eventually within 1min count(leaders(kafka_nodes)) == 1

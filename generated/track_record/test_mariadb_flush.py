@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "MariaDB's documentation: a log that is flushed once per second ...
+# > plan "MariaDB's documentation: a log that is flushed once per second loses commits" {
 PLAN = planc.plan(
     "MariaDB's documentation: a log that is flushed once per second loses commits",
     source="plans/track_record/mariadb_flush.plan",
@@ -59,10 +59,10 @@ async def test_a_crash_loses_the_commits_since_the_last_flush(
 
     # > run writes for 6s {
     # facts: workload=writes
-    async with s.run(writes, seconds=6.0) as run:
+    async with s.run(writes, seconds=planc.quantity("6s")) as run:
         # > at 3s crash n1
         # facts: fault=crash
-        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
+        run.at(planc.quantity("3s"), planc.crash(planc.node(mariadb_nodes, "n1")))
 
     # > expect some acknowledged write is lost
     # facts: check, durability, expectation
@@ -95,10 +95,10 @@ async def test_control_a_log_that_is_flushed_at_each_commit_loses_nothing(
 
     # > run writes for 6s {
     # facts: workload=writes
-    async with s.run(writes, seconds=6.0) as run:
+    async with s.run(writes, seconds=planc.quantity("6s")) as run:
         # > at 3s crash n1
         # facts: fault=crash
-        run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
+        run.at(planc.quantity("3s"), planc.crash(planc.node(mariadb_nodes, "n1")))
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation

@@ -33,7 +33,7 @@ inserts = planc.workload(
 )
 
 
-# > scenario "a partitioned primary loses the writes that only it acknowl...
+# > scenario "a partitioned primary loses the writes that only it acknowledged" {
 @planc.scenario(
     PLAN,
     "a partitioned primary loses the writes that only it acknowledged",
@@ -55,12 +55,16 @@ async def test_a_partitioned_primary_loses_the_writes_that_only_it(
 
     # > run inserts for 16s {
     # facts: workload=inserts
-    async with s.run(inserts, seconds=16.0) as run:
+    async with s.run(inserts, seconds=planc.quantity("16s")) as run:
         # > at 2s partition leader(mongodb_nodes) | others for 12s
         # facts: fault=partition
         run.at(
-            2.0,
-            planc.partition(planc.leader(mongodb_nodes), planc.others(), seconds=12.0),
+            planc.quantity("2s"),
+            planc.partition(
+                planc.leader(mongodb_nodes),
+                planc.others(),
+                seconds=planc.quantity("12s"),
+            ),
         )
 
     # > expect some acknowledged write is lost
@@ -91,12 +95,16 @@ async def test_control_writes_that_a_majority_acknowledged_survive(
 
     # > run inserts for 16s {
     # facts: workload=inserts
-    async with s.run(inserts, seconds=16.0) as run:
+    async with s.run(inserts, seconds=planc.quantity("16s")) as run:
         # > at 2s partition leader(mongodb_nodes) | others for 12s
         # facts: fault=partition
         run.at(
-            2.0,
-            planc.partition(planc.leader(mongodb_nodes), planc.others(), seconds=12.0),
+            planc.quantity("2s"),
+            planc.partition(
+                planc.leader(mongodb_nodes),
+                planc.others(),
+                seconds=planc.quantity("12s"),
+            ),
         )
 
     # > expect no acknowledged write is lost

@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "Jepsen NATS 2.12.1: JetStream acknowledges messages up to two m...
+# > plan "Jepsen NATS 2.12.1: JetStream acknowledges messages up to two minutes before it syncs them" {
 PLAN = planc.plan(
     "Jepsen NATS 2.12.1: JetStream acknowledges messages up to two minutes before it syncs them",
     source="plans/track_record/nats_sync.plan",
@@ -70,7 +70,10 @@ async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
 ) -> None:
 
     # > wait until count(leaders(by_default)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(by_default)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(by_default)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > call stream.create() on by_default
     # facts: check
@@ -78,14 +81,20 @@ async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
 
     # > run shop for 6s {
     # facts: workload=shop
-    async with s.run(shop, seconds=6.0) as run:
+    async with s.run(shop, seconds=planc.quantity("6s")) as run:
         # > at 3s lose unsynced writes of by_default for 1s
         # facts: fault=lose_unsynced
-        run.at(3.0, planc.lose_unsynced(by_default, seconds=1.0))
+        run.at(
+            planc.quantity("3s"),
+            planc.lose_unsynced(by_default, seconds=planc.quantity("1s")),
+        )
 
     # > eventually within 15s count(leaders(by_default)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(by_default)) == 1, within=15.0)
+    await s.eventually(
+        planc.count(planc.leaders(by_default)) == 1,
+        within=planc.quantity("15s"),
+    )
 
     # > expect some acknowledged write is lost
     # facts: check, durability, expectation
@@ -95,11 +104,11 @@ async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
     # facts: check, expectation
     await s.eventually(
         planc.succeeds(planc.do_call(nats.stream, "create", on=by_default)),
-        within=15.0,
+        within=planc.quantity("15s"),
     )
 
 
-# > scenario "control: servers that sync before they acknowledge keep the...
+# > scenario "control: servers that sync before they acknowledge keep them" {
 @planc.scenario(
     PLAN,
     "control: servers that sync before they acknowledge keep them",
@@ -114,7 +123,10 @@ async def test_control_servers_that_sync_before_they_acknowledge_keep_them(
 ) -> None:
 
     # > wait until count(leaders(synced)) == 1 within 10s
-    await s.wait_until(planc.count(planc.leaders(synced)) == 1, within=10.0)
+    await s.wait_until(
+        planc.count(planc.leaders(synced)) == 1,
+        within=planc.quantity("10s"),
+    )
 
     # > call stream.create() on synced
     # facts: check
@@ -122,14 +134,20 @@ async def test_control_servers_that_sync_before_they_acknowledge_keep_them(
 
     # > run synced_shop for 6s {
     # facts: workload=synced_shop
-    async with s.run(synced_shop, seconds=6.0) as run:
+    async with s.run(synced_shop, seconds=planc.quantity("6s")) as run:
         # > at 3s lose unsynced writes of synced for 1s
         # facts: fault=lose_unsynced
-        run.at(3.0, planc.lose_unsynced(synced, seconds=1.0))
+        run.at(
+            planc.quantity("3s"),
+            planc.lose_unsynced(synced, seconds=planc.quantity("1s")),
+        )
 
     # > eventually within 15s count(leaders(synced)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(synced)) == 1, within=15.0)
+    await s.eventually(
+        planc.count(planc.leaders(synced)) == 1,
+        within=planc.quantity("15s"),
+    )
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation

@@ -53,10 +53,10 @@ async def test_a_crash_loses_the_last_asynchronous_commits(s: planc.Scenario) ->
 
     # > run writes for 6s {
     # facts: workload=writes
-    async with s.run(writes, seconds=6.0) as run:
+    async with s.run(writes, seconds=planc.quantity("6s")) as run:
         # > at 3s crash n1
         # facts: fault=crash
-        run.at(3.0, planc.crash(planc.node(postgres_nodes, "n1")))
+        run.at(planc.quantity("3s"), planc.crash(planc.node(postgres_nodes, "n1")))
 
     # > expect some acknowledged write is lost
     # facts: check, durability, expectation
@@ -83,10 +83,10 @@ async def test_control_synchronous_commits_survive_a_crash(s: planc.Scenario) ->
 
     # > run writes for 6s {
     # facts: workload=writes
-    async with s.run(writes, seconds=6.0) as run:
+    async with s.run(writes, seconds=planc.quantity("6s")) as run:
         # > at 3s crash n1
         # facts: fault=crash
-        run.at(3.0, planc.crash(planc.node(postgres_nodes, "n1")))
+        run.at(planc.quantity("3s"), planc.crash(planc.node(postgres_nodes, "n1")))
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation

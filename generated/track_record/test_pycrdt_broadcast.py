@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "pycrdt-websocket 0.16.5 exits when it broadcasts to a client th...
+# > plan "pycrdt-websocket 0.16.5 exits when it broadcasts to a client that is gone" {
 PLAN = planc.plan(
     "pycrdt-websocket 0.16.5 exits when it broadcasts to a client that is gone",
     source="plans/track_record/pycrdt_broadcast.plan",
@@ -34,7 +34,7 @@ typing = planc.workload(
     on=room,
     client=pycrdt.edits,
     clients=2,
-    rate=10.0,
+    rate=planc.quantity("10/s"),
 )
 
 # > cluster guarded {
@@ -51,7 +51,7 @@ guarded_typing = planc.workload(
     on=guarded,
     client=pycrdt.edits,
     clients=2,
-    rate=10.0,
+    rate=planc.quantity("10/s"),
 )
 
 
@@ -67,7 +67,7 @@ async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None
 
     # > run typing for 8s {
     # facts: workload=typing
-    async with s.run(typing, seconds=8.0) as run:
+    async with s.run(typing, seconds=planc.quantity("8s")) as run:
         # > slow links of all of room by 300ms +/- 150ms
         # facts: fault=slow
         run.do(
@@ -80,7 +80,10 @@ async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None
 
         # > at 1s isolate server for 2s
         # facts: fault=isolate
-        run.at(1.0, planc.isolate(planc.node(room, "server"), seconds=2.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.isolate(planc.node(room, "server"), seconds=planc.quantity("2s")),
+        )
 
         # > at 3300ms crash n1 for 500ms
         # facts: fault=crash
@@ -91,7 +94,10 @@ async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None
 
     # > eventually within 5s not server.running
     # facts: check, expectation
-    await s.eventually(planc.negate(planc.node(room, "server")["running"]), within=5.0)
+    await s.eventually(
+        planc.negate(planc.node(room, "server")["running"]),
+        within=planc.quantity("5s"),
+    )
 
 
 # > scenario "control: a server with an exception handler keeps running" {
@@ -107,7 +113,7 @@ async def test_control_a_server_with_an_exception_handler_keeps_running(
 
     # > run guarded_typing for 8s {
     # facts: workload=guarded_typing
-    async with s.run(guarded_typing, seconds=8.0) as run:
+    async with s.run(guarded_typing, seconds=planc.quantity("8s")) as run:
         # > slow links of all of guarded by 300ms +/- 150ms
         # facts: fault=slow
         run.do(
@@ -120,7 +126,10 @@ async def test_control_a_server_with_an_exception_handler_keeps_running(
 
         # > at 1s isolate server for 2s
         # facts: fault=isolate
-        run.at(1.0, planc.isolate(planc.node(guarded, "server"), seconds=2.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.isolate(planc.node(guarded, "server"), seconds=planc.quantity("2s")),
+        )
 
         # > at 3300ms crash n1 for 500ms
         # facts: fault=crash
@@ -132,11 +141,12 @@ async def test_control_a_server_with_an_exception_handler_keeps_running(
     # > eventually within 30s n1.status.elements == n2.status.elements
     # facts: check, expectation
     await s.eventually(
-        planc.status_of(
-            planc.node(guarded, "n1"),
-        )["elements"]
-        == planc.status_of(planc.node(guarded, "n2"))["elements"],
-        within=30.0,
+        planc.node(
+            guarded,
+            "n1",
+        )["status"]["elements"]
+        == planc.node(guarded, "n2")["status"]["elements"],
+        within=planc.quantity("30s"),
     )
 
     # > expect server.running

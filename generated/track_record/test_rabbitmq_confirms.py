@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "RabbitMQ's documentation: only confirmed messages in a quorum q...
+# > plan "RabbitMQ's documentation: only confirmed messages in a quorum queue are safe" {
 PLAN = planc.plan(
     "RabbitMQ's documentation: only confirmed messages in a quorum queue are safe",
     source="plans/track_record/rabbitmq_confirms.plan",
@@ -35,7 +35,7 @@ orders = planc.workload(
 )
 
 
-# > scenario "a power cut loses messages that were published without conf...
+# > scenario "a power cut loses messages that were published without confirms" {
 @planc.scenario(
     PLAN,
     "a power cut loses messages that were published without confirms",
@@ -60,17 +60,20 @@ async def test_a_power_cut_loses_messages_that_were_published_without(
 
     # > run orders for 5s {
     # facts: workload=orders
-    async with s.run(orders, seconds=5.0) as run:
+    async with s.run(orders, seconds=planc.quantity("5s")) as run:
         # > at 2s slow disk of n1 by 500ms
         # facts: fault=slow_disk
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.slow_disk(planc.node(rabbitmq_nodes, "n1"), planc.quantity("500ms")),
         )
 
         # > at 4s lose unsynced writes of n1
         # facts: fault=lose_unsynced
-        run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))
+        run.at(
+            planc.quantity("4s"),
+            planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")),
+        )
 
     # > wait until ready(n1) within 3min
     await s.wait_until(
@@ -108,10 +111,13 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
 
     # > run orders for 5s {
     # facts: workload=orders
-    async with s.run(orders, seconds=5.0) as run:
+    async with s.run(orders, seconds=planc.quantity("5s")) as run:
         # > at 4s lose unsynced writes of n1
         # facts: fault=lose_unsynced
-        run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))
+        run.at(
+            planc.quantity("4s"),
+            planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")),
+        )
 
     # > wait until ready(n1) within 3min
     await s.wait_until(
@@ -150,17 +156,20 @@ async def test_control_a_quorum_queue_keeps_confirmed_messages(
 
     # > run orders for 5s {
     # facts: workload=orders
-    async with s.run(orders, seconds=5.0) as run:
+    async with s.run(orders, seconds=planc.quantity("5s")) as run:
         # > at 2s slow disk of n1 by 500ms
         # facts: fault=slow_disk
         run.at(
-            2.0,
+            planc.quantity("2s"),
             planc.slow_disk(planc.node(rabbitmq_nodes, "n1"), planc.quantity("500ms")),
         )
 
         # > at 4s lose unsynced writes of n1
         # facts: fault=lose_unsynced
-        run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))
+        run.at(
+            planc.quantity("4s"),
+            planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")),
+        )
 
     # > wait until ready(n1) within 3min
     await s.wait_until(

@@ -33,7 +33,7 @@ traffic = planc.workload(
     on=store,
     client=raftos.kv,
     clients=4,
-    rate=20.0,
+    rate=planc.quantity("20/s"),
     keys=planc.keys(3, "uniform"),
 )
 
@@ -51,14 +51,17 @@ traffic = planc.workload(
 async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
 
     # > wait until count(leaders(store)) == 1 within 20s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=20.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("20s"),
+    )
 
     # > run traffic for 8s {
     # facts: workload=traffic
-    async with s.run(traffic, seconds=8.0) as run:
+    async with s.run(traffic, seconds=planc.quantity("8s")) as run:
         # > at 1s crash leader(store)
         # facts: fault=crash
-        run.at(1.0, planc.crash(planc.leader(store)))
+        run.at(planc.quantity("1s"), planc.crash(planc.leader(store)))
 
     # > expect history is not linearizable
     # facts: check, expectation, history, property=linearizable
@@ -88,11 +91,14 @@ async def test_control_reads_are_linearizable_without_a_failover(
 ) -> None:
 
     # > wait until count(leaders(store)) == 1 within 20s
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=20.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("20s"),
+    )
 
     # > run traffic for 8s
     # facts: workload=traffic
-    async with s.run(traffic, seconds=8.0):
+    async with s.run(traffic, seconds=planc.quantity("8s")):
         pass
 
     # > expect history is linearizable

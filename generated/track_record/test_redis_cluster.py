@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "Redis' documentation: a cluster loses the writes of a partition...
+# > plan "Redis' documentation: a cluster loses the writes of a partitioned primary" {
 PLAN = planc.plan(
     "Redis' documentation: a cluster loses the writes of a partitioned primary",
     source="plans/track_record/redis_cluster.plan",
@@ -33,7 +33,7 @@ visits = planc.workload(
 )
 
 
-# > scenario "a partition that outlasts the node timeout loses acknowledg...
+# > scenario "a partition that outlasts the node timeout loses acknowledged writes" {
 @planc.scenario(
     PLAN,
     "a partition that outlasts the node timeout loses acknowledged writes",
@@ -48,15 +48,15 @@ async def test_a_partition_that_outlasts_the_node_timeout_loses(
 
     # > run visits for 10s {
     # facts: workload=visits
-    async with s.run(visits, seconds=10.0) as run:
+    async with s.run(visits, seconds=planc.quantity("10s")) as run:
         # > at 1s partition n1 | others for 8s
         # facts: fault=partition
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.partition(
                 planc.node(redis.shard_nodes, "n1"),
                 planc.others(),
-                seconds=8.0,
+                seconds=planc.quantity("8s"),
             ),
         )
 
@@ -64,10 +64,10 @@ async def test_a_partition_that_outlasts_the_node_timeout_loses(
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(redis.shard_nodes, "n1"))["role"] == "replica",
-            planc.status_of(planc.node(redis.shard_nodes, "n1"))["linked"],
+            planc.node(redis.shard_nodes, "n1")["status"]["role"] == "replica",
+            planc.node(redis.shard_nodes, "n1")["status"]["linked"],
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > expect some acknowledged write is lost
@@ -75,7 +75,7 @@ async def test_a_partition_that_outlasts_the_node_timeout_loses(
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
-# > scenario "control: a partition that ends before the node timeout lose...
+# > scenario "control: a partition that ends before the node timeout loses nothing" {
 @planc.scenario(
     PLAN,
     "control: a partition that ends before the node timeout loses nothing",
@@ -97,17 +97,21 @@ async def test_control_a_partition_that_ends_before_the_node_timeout_loses(
 
     # > run visits for 10s {
     # facts: workload=visits
-    async with s.run(visits, seconds=10.0) as run:
+    async with s.run(visits, seconds=planc.quantity("10s")) as run:
         # > at 1s partition n1 | others for 8s
         # facts: fault=partition
         run.at(
-            1.0,
-            planc.partition(planc.node(shard_nodes, "n1"), planc.others(), seconds=8.0),
+            planc.quantity("1s"),
+            planc.partition(
+                planc.node(shard_nodes, "n1"),
+                planc.others(),
+                seconds=planc.quantity("8s"),
+            ),
         )
 
     # > expect n1.status.role == "primary"
     # facts: check, expectation
-    await s.expect(planc.status_of(planc.node(shard_nodes, "n1"))["role"] == "primary")
+    await s.expect(planc.node(shard_nodes, "n1")["status"]["role"] == "primary")
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation

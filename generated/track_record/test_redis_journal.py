@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "Redis' documentation: appendfsync everysec can lose a second of...
+# > plan "Redis' documentation: appendfsync everysec can lose a second of writes" {
 PLAN = planc.plan(
     "Redis' documentation: appendfsync everysec can lose a second of writes",
     source="plans/track_record/redis_journal.plan",
@@ -71,14 +71,14 @@ async def test_writes_since_the_last_sync_are_lost_in_a_power_loss(
 
     # > run relaxed_visits for 4s {
     # facts: workload=relaxed_visits
-    async with s.run(relaxed_visits, seconds=4.0) as run:
+    async with s.run(relaxed_visits, seconds=planc.quantity("4s")) as run:
         # > at 2500ms lose unsynced writes of n1
         # facts: fault=lose_unsynced
         run.at(planc.quantity("2500ms"), planc.lose_unsynced(planc.node(relaxed, "n1")))
 
         # > at 3s start n1
         # facts: fault=start
-        run.at(3.0, planc.start(planc.node(relaxed, "n1")))
+        run.at(planc.quantity("3s"), planc.start(planc.node(relaxed, "n1")))
 
     # > expect some acknowledged write is lost
     # facts: check, durability, expectation
@@ -99,14 +99,14 @@ async def test_control_appendfsync_always_keeps_acknowledged_writes(
 
     # > run strict_visits for 4s {
     # facts: workload=strict_visits
-    async with s.run(strict_visits, seconds=4.0) as run:
+    async with s.run(strict_visits, seconds=planc.quantity("4s")) as run:
         # > at 2500ms lose unsynced writes of n1
         # facts: fault=lose_unsynced
         run.at(planc.quantity("2500ms"), planc.lose_unsynced(planc.node(strict, "n1")))
 
         # > at 3s start n1
         # facts: fault=start
-        run.at(3.0, planc.start(planc.node(strict, "n1")))
+        run.at(planc.quantity("3s"), planc.start(planc.node(strict, "n1")))
 
     # > expect no acknowledged write is lost
     # facts: check, durability, expectation

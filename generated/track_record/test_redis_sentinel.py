@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "Redis' documentation, Jepsen 2013: Sentinel loses acknowledged ...
+# > plan "Redis' documentation, Jepsen 2013: Sentinel loses acknowledged writes" {
 PLAN = planc.plan(
     "Redis' documentation, Jepsen 2013: Sentinel loses acknowledged writes",
     source="plans/track_record/redis_sentinel.plan",
@@ -52,7 +52,7 @@ counted = planc.workload(
 )
 
 
-# > scenario "a primary that was paused past down-after-milliseconds lose...
+# > scenario "a primary that was paused past down-after-milliseconds loses acknowledged writes" {
 @planc.scenario(
     PLAN,
     "a primary that was paused past down-after-milliseconds loses acknowledged writes",
@@ -65,30 +65,33 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     s: planc.Scenario,
 ) -> None:
 
-    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
     await s.wait_until(
         planc.both(
-            planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
-            planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
+            planc.node(store, "s1")["status"]["sentinels"] == 3,
+            planc.node(store, "s1")["status"]["replicas"] == 2,
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > run visits for 8s {
     # facts: workload=visits
-    async with s.run(visits, seconds=8.0) as run:
+    async with s.run(visits, seconds=planc.quantity("8s")) as run:
         # > at 1s pause n1 for 4s
         # facts: fault=pause
-        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.pause(planc.node(store, "n1"), seconds=planc.quantity("4s")),
+        )
 
-    # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    # > eventually within 20s n1.status.role == "replica" and all(followers(store).status.linked)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(store, "n1"))["role"] == "replica",
-            planc.all_(planc.status_of(planc.followers(store))["linked"]),
+            planc.node(store, "n1")["status"]["role"] == "replica",
+            planc.all_(planc.followers(store)["status"]["linked"]),
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > expect some acknowledged write is lost
@@ -110,30 +113,33 @@ async def test_control_no_write_that_wait_confirmed_on_a_replica_is_lost(
     s: planc.Scenario,
 ) -> None:
 
-    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 withi...
+    # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
     await s.wait_until(
         planc.both(
-            planc.status_of(planc.node(store, "s1"))["sentinels"] == 3,
-            planc.status_of(planc.node(store, "s1"))["replicas"] == 2,
+            planc.node(store, "s1")["status"]["sentinels"] == 3,
+            planc.node(store, "s1")["status"]["replicas"] == 2,
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     )
 
     # > run counted for 8s {
     # facts: workload=counted
-    async with s.run(counted, seconds=8.0) as run:
+    async with s.run(counted, seconds=planc.quantity("8s")) as run:
         # > at 1s pause n1 for 4s
         # facts: fault=pause
-        run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.pause(planc.node(store, "n1"), seconds=planc.quantity("4s")),
+        )
 
-    # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    # > eventually within 20s n1.status.role == "replica" and all(followers(store).status.linked)
     # facts: check, expectation
     await s.eventually(
         planc.both(
-            planc.status_of(planc.node(store, "n1"))["role"] == "replica",
-            planc.all_(planc.status_of(planc.followers(store))["linked"]),
+            planc.node(store, "n1")["status"]["role"] == "replica",
+            planc.all_(planc.followers(store)["status"]["linked"]),
         ),
-        within=20.0,
+        within=planc.quantity("20s"),
     )
 
     # > expect no acknowledged write is lost

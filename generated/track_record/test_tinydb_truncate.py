@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "TinyDB 4.9.0 cannot read its file after a crash during an updat...
+# > plan "TinyDB 4.9.0 cannot read its file after a crash during an update that shrinks it" {
 PLAN = planc.plan(
     "TinyDB 4.9.0 cannot read its file after a crash during an update that shrinks it",
     source="plans/track_record/tinydb_truncate.plan",
@@ -28,7 +28,7 @@ store = planc.cluster(
 )
 
 
-# > scenario "a crash before the truncation leaves the database unreadabl...
+# > scenario "a crash before the truncation leaves the database unreadable" {
 @planc.scenario(
     PLAN,
     "a crash before the truncation leaves the database unreadable",
@@ -73,7 +73,7 @@ async def test_a_crash_before_the_truncation_leaves_the_database_unreadable(
             planc.log_of(planc.node(store, "n1")),
             "JSONDecodeError: Extra data",
         ),
-        within=30.0,
+        within=planc.quantity("30s"),
     )
 
 
@@ -121,5 +121,5 @@ async def test_control_the_same_crash_is_harmless_if_the_file_grows(
             planc.do_call(tinydb.kv, "read", "k"),
             planc.var("value") == "a longer value",
         ),
-        within=30.0,
+        within=planc.quantity("30s"),
     )

@@ -39,7 +39,7 @@ visitors = planc.workload(
     on=api,
     client=profiles.profiles,
     clients=4,
-    rate=40.0,
+    rate=planc.quantity("40/s"),
     mix={
         "read": 0.7,
         "write": 0.3,
@@ -60,10 +60,17 @@ async def test_a_rolling_upgrade_loses_nothing(s: planc.Scenario) -> None:
 
     # > run visitors for 10s {
     # facts: workload=visitors
-    async with s.run(visitors, seconds=10.0) as run:
+    async with s.run(visitors, seconds=planc.quantity("10s")) as run:
         # > at 2s upgrade api to api_v2 every 2s
         # facts: fault=upgrade
-        run.at(2.0, planc.upgrade(api, planc.version(profiles.api_v2), every=2.0))
+        run.at(
+            planc.quantity("2s"),
+            planc.upgrade(
+                api,
+                planc.version(profiles.api_v2),
+                every=planc.quantity("2s"),
+            ),
+        )
 
     # > expect distinct(api.version) == ["api_v2"]
     # facts: check, expectation
@@ -90,15 +97,15 @@ async def test_a_canary_can_be_rolled_back(s: planc.Scenario) -> None:
 
     # > run visitors for 8s {
     # facts: workload=visitors
-    async with s.run(visitors, seconds=8.0) as run:
+    async with s.run(visitors, seconds=planc.quantity("8s")) as run:
         # > at 2s {
         run.at(
-            2.0,
+            planc.quantity("2s"),
             # > upgrade api1 to api_v2
             # facts: fault=upgrade
             planc.upgrade(planc.node(api, "api1"), planc.version(profiles.api_v2)),
             # > wait 2s
-            planc.do_wait(2.0),
+            planc.do_wait(planc.quantity("2s")),
             # > roll back api1
             # facts: fault=roll_back
             planc.roll_back(planc.node(api, "api1")),

@@ -57,20 +57,23 @@ async def test_with_one_replica_cut_off_notes_are_read_and_written(
 
     # > run readers_and_writers for 8s {
     # facts: workload=readers_and_writers
-    async with s.run(readers_and_writers, seconds=8.0) as run:
+    async with s.run(readers_and_writers, seconds=planc.quantity("8s")) as run:
         # > at 1s isolate any 1 of replicas for 3s
         # facts: fault=isolate
-        run.at(1.0, planc.isolate(planc.any_of(1, replicas), seconds=3.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.isolate(planc.any_of(1, replicas), seconds=planc.quantity("3s")),
+        )
 
         # > at 5s slow links of any 1 of replicas by 60ms +/- 40ms for 2s
         # facts: fault=slow
         run.at(
-            5.0,
+            planc.quantity("5s"),
             planc.slow(
                 planc.links_of(planc.any_of(1, replicas)),
                 planc.quantity("60ms"),
                 jitter=planc.quantity("40ms"),
-                seconds=2.0,
+                seconds=planc.quantity("2s"),
             ),
         )
 
@@ -105,7 +108,7 @@ async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -
 
     # > run readers_and_writers for 8s {
     # facts: workload=readers_and_writers
-    async with s.run(readers_and_writers, seconds=8.0) as run:
+    async with s.run(readers_and_writers, seconds=planc.quantity("8s")) as run:
         # > slow links n1 -> n2, n3 by 200ms +/- 20ms
         # facts: fault=slow
         run.do(

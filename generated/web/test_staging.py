@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > plan "The deployed notes service keeps its promises under a light loa...
+# > plan "The deployed notes service keeps its promises under a light load" {
 PLAN = planc.plan(
     "The deployed notes service keeps its promises under a light load",
     source="plans/web/staging.plan",
@@ -38,7 +38,7 @@ visitors = planc.workload(
     on=staging,
     client=notes.notebook,
     clients=2,
-    rate=20.0,
+    rate=planc.quantity("20/s"),
     mix={
         "read": 0.75,
         "write": 0.25,
@@ -64,7 +64,7 @@ async def test_notes_are_served_and_the_load_stops_if_the_service_suffers(
 
     # > run visitors for 6s
     # facts: workload=visitors
-    async with s.run(visitors, seconds=6.0):
+    async with s.run(visitors, seconds=planc.quantity("6s")):
         pass
 
     # > expect history is linearizable

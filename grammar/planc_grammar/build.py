@@ -26,15 +26,13 @@ _OPTIONS: dict[str, Any] = {
     "maybe_placeholders": True,
 }
 _INTENDED_CONFLICT = re.compile(
-    r"terminal (LPAR|LSQB|MINUS): .*<(range|signed|population|soft_name) :"
+    r"terminal (LPAR|LSQB|MINUS): .*<(range|signed|population|moment|soft_name) :"
     r"|terminal NAME: .*: (CALL|TO)>|terminal TEXT: .*: PYTHON>"
-    r"|terminal OF: .*: ANY LPAR arguments RPAR>"
     r"|<(measure|measured|measured_nodes) :|terminal (OF|AFTER|RATE|IN|OVER): .*<soft_name :"
 )
 """Where two expressions adjoin, a space decides about a bracket or a sign. `call`, `to` and
-`python` are keywords there if what they need follows. `any (n + 1) of` is a choice of nodes,
-because no place before an `of` takes the condition `any(...)`. A measure takes every word that
-can continue it.
+`python` are keywords there if what they need follows. A measure takes every word that can continue
+it.
 """
 
 

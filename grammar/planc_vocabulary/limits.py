@@ -99,7 +99,7 @@ MEMORY = Limit("the memory size", 2**50, "`limit memory`; `recheck --memory`",
                "use a smaller size", "size")
 FLIPPED_BITS = Limit("the number of flipped bits", 100_000, "`flip N bits`", "flip fewer bits")
 REPEATS = Limit("the number of repetitions", 10_000_000,
-                "`repeat N times`, `explore for N steps`; ranges and comprehensions",
+                "`repeat N times`, `explore for N steps`; ranges",
                 "repeat less often, or use a workload to send many requests")
 CONCURRENT_ROUNDS = Limit("the number of concurrent rounds", 10_000,
                           "`repeat N times together`, `for ... together`",
@@ -117,10 +117,13 @@ CASES = Limit("the number of tests of the scenario", 100_000,
 TESTS = Limit("the number of tests of the plan", 100_000, "all scenarios of a plan",
               "split the plan, or loop inside the scenarios")
 CONSTANT_SIZE = Limit("the size of the value", 2**24,
-                      "`let`, `set`, comprehensions: characters and items, with all names expanded",
+                      "`let`, `set`, comprehensions: characters and items, with all names "
+                      "expanded; 64 characters count as one while a scenario runs",
                       "build large data in Python, or use `values size`")
 VALUE_DEPTH = Limit("the depth of the value", 200, "`set`: lists and records inside each other",
                     "to append to a list, write `set xs = xs + [x]`")
+EVALUATION_MEMORY = Limit("the memory of an evaluation", 2**31, "a comprehension, while it runs",
+                          "keep only the fields that you need, or count with `sum`", "size")
 USE_CHAIN = Limit("the length of the chain of libraries", 100,
                   "`use`: libraries of which each uses the next",
                   "use the libraries side by side in one file")

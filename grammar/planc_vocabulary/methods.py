@@ -1,4 +1,4 @@
-"""Table of the methods of strings, lists and records. Each means what it means in Python.
+"""Table of the methods of strings, lists, sets and records. Each means what it means in Python.
 
 No method changes its value. The runtime calls only these, so a plan cannot reach any other
 attribute of a Python object.
@@ -20,6 +20,8 @@ def _of_text(returns: TypeName, required: str = "", optional: str = "") -> Metho
     return Method(("text",), returns, tuple(required.split()), tuple(optional.split()))
 
 
+SET_OPERATIONS = ("union", "intersection", "difference", "symmetric_difference")
+SET_TESTS = ("issubset", "issuperset", "isdisjoint")
 METHODS = {
     **dict.fromkeys(("lower", "upper", "title", "capitalize"), _of_text("text")),
     **dict.fromkeys(("strip", "lstrip", "rstrip"), _of_text("text", optional="chars")),
@@ -35,5 +37,7 @@ METHODS = {
     "zfill": _of_text("text", "width"),
     **dict.fromkeys(("count", "index"), Method(("text", "list"), "number", ("value",))),
     **dict.fromkeys(("keys", "values", "items"), Method(("record",), "list")),
+    **dict.fromkeys(SET_OPERATIONS, Method(("list",), "any", ("other",))),
+    **dict.fromkeys(SET_TESTS, Method(("list",), "bool", ("other",))),
     "get": Method(("record",), "any", ("key",), ("default",)),
 }

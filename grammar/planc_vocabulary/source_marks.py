@@ -21,7 +21,9 @@ _SAME_LINE = "# ^"
 _QUOTE = re.compile(r"# (?:\+(?P<skip>\d+))?> (?P<text>.*)")
 _BEFORE_COMMENT = re.compile(r'(?:"(?:\\.|[^"\\])*"|[^#])*')
 _CONTROL = re.compile(r"[\x00-\x1f\x7f]")
-_LONGEST = 72
+_COMPARED = 72
+"""The characters that identify a line. Stored modules quote no more of it."""
+_LONGEST = 10_000
 
 
 def is_mark(comment: str) -> bool:
@@ -39,7 +41,9 @@ def only_line_of(mark: str, lines: list[str]) -> int | None:
     text = quoted_text(mark)
     if text is None or not (word := text.partition(" ")[0]).isalpha():
         return None
-    numbers = [n for n, line in enumerate(lines, 1) if word in line and _quote(line) == text]
+    numbers = [
+        n for n, line in enumerate(lines, 1) if word in line and _key(_quote(line)) == _key(text)
+    ]
     return numbers[0] if len(numbers) == 1 else None
 
 
@@ -51,14 +55,14 @@ class PlanCursor:
         self._quotes = [_quote(line) for line in plan.split("\n")]
         self._numbers: dict[str, list[int]] = {}
         for number, text in enumerate(self._quotes, 1):
-            self._numbers.setdefault(text, []).append(number)
+            self._numbers.setdefault(_key(text), []).append(number)
         self._line = 0
 
     def mark_for(self, line: int) -> str:
         if line == self._line:
             return _SAME_LINE
         text = self._quotes[line - 1]
-        numbers = self._numbers[text]
+        numbers = self._numbers[_key(text)]
         skip = (bisect_right(numbers, line) - 1 - bisect_right(numbers, self._line)) % len(numbers)
         self._line = line
         return f"# +{skip}> {text}" if skip else f"# > {text}"
@@ -68,7 +72,7 @@ class PlanCursor:
         match = _QUOTE.fullmatch(mark)
         if match is None:
             return self._line or None
-        numbers = self._numbers.get(match["text"])
+        numbers = self._numbers.get(_key(match["text"]))
         if numbers is None:
             return None
         position = bisect_right(numbers, self._line) + int(match["skip"] or 0)
@@ -76,9 +80,13 @@ class PlanCursor:
         return self._line
 
 
+def _key(text: str) -> str:
+    return shorten(text, _COMPARED, "...")
+
+
 @lru_cache(maxsize=256)
 def _quote(line: str) -> str:
-    """Return the start of a line without its comment and its alignment, which mean nothing."""
-    code = _BEFORE_COMMENT.match(line[: _LONGEST * 20])
+    """Return a line without its comment and its alignment, which mean nothing."""
+    code = _BEFORE_COMMENT.match(line[: _LONGEST * 2])
     text = _CONTROL.sub("?", " ".join(code[0].split() if code else ()))
     return shorten(text, _LONGEST, "...")

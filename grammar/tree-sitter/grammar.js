@@ -35,7 +35,6 @@ module.exports = grammar({
     [$._signed, $._function_call_postfix],
     [$._signed, $._index_postfix, $.slice],
     [$.expect_reached, $.soft_name],
-    [$.operation, $._key],
     [$._population, $._function_call_postfix],
     [$._population, $._index_postfix, $.slice],
     [$.range_of, $._binary_sum],
@@ -43,7 +42,8 @@ module.exports = grammar({
     [$.forwarding, $.status_word],
     [$.each_of, $.soft_name],
     [$.zone_of, $.soft_name],
-    [$._any_of_target_set, $.quantifier_call],
+    [$.count_group, $.quantifier_call],
+    [$.operation, $._atom],
     // So does the word after the first one of a measure.
     [$.measured, $.soft_name],
   ],
@@ -106,7 +106,9 @@ module.exports = grammar({
 
     texts: $ => list($.text),
 
-    let: $ => seq('let', $.name, '=', choice($._expr, $._asking, $._qualified_call)),
+    let: $ => seq('let', $._pattern, '=', choice($._expr, $.bare_tuple, $._asking, $._qualified_call)),
+
+    bare_tuple: $ => seq($._expr, repeat1(seq(',', $._expr))),
 
     allow: $ => seq('allow', $.id, optional(seq('of', $.name)), optional(seq('on', $.plain)), $.text),
 
@@ -525,16 +527,16 @@ module.exports = grammar({
     ),
 
     _listing_setting: $ => choice(
-      $.mix,
+      alias($._mix_listing_setting, $.mix),
       alias($._setting_nodes_listing_setting, $.setting_nodes),
-      $.steps,
+      alias($._steps_listing_setting, $.steps),
     ),
 
-    mix: $ => seq('mix', list($.mix_part)),
+    _mix_listing_setting: $ => seq('mix', list($.mix_part)),
 
     _setting_nodes_listing_setting: $ => seq('nodes', $.targets),
 
-    steps: $ => seq('steps', $._expr, optional(seq('of', list($.mix_part)))),
+    _steps_listing_setting: $ => seq('steps', $._expr, optional(seq('of', list($.mix_part)))),
 
     _load_setting: $ => choice(
       $.setting_client,
@@ -774,7 +776,7 @@ module.exports = grammar({
 
     when: $ => seq('when', $._expr, $.block, optional(seq('else', $.block))),
 
-    assign: $ => seq('set', $.name, '=', choice($._expr, $._asking, $._qualified_call)),
+    assign: $ => seq('set', $.name, repeat($._step_inside), '=', choice($._expr, $._asking, $._qualified_call)),
 
     repeat_until: $ => seq('repeat', 'until', $._observed, 'within', $._expr, $.block),
 
@@ -828,6 +830,13 @@ module.exports = grammar({
 
     block: $ => seq('{', items($, $._block_item), '}'),
 
+    _step_inside: $ => choice(
+      $.field_step,
+      seq('[', $._expr, ']'),
+    ),
+
+    field_step: $ => seq('.', $.name),
+
     _block_item: $ => choice(
       $._statement,
       $.titled_part,
@@ -877,7 +886,22 @@ module.exports = grammar({
 
     _setting_nodes_run_target: $ => seq('on', $.targets),
 
-    _run_settings: $ => seq(repeat(seq($._load_setting, ',')), choice($._load_setting, $._listing_setting)),
+    _run_settings: $ => choice(
+      seq($._run_setting, repeat(seq(',', choice($._run_setting, $.mix_part))), optional(seq(',', $._run_nodes))),
+      $._run_nodes,
+    ),
+
+    _run_setting: $ => choice(
+      $._load_setting,
+      alias($._mix_run_setting, $.mix),
+      alias($._steps_run_setting, $.steps),
+    ),
+
+    _mix_run_setting: $ => seq('mix', $.mix_part),
+
+    _steps_run_setting: $ => seq('steps', $._expr, optional(seq('of', $.mix_part))),
+
+    _run_nodes: $ => alias($._setting_nodes_listing_setting, $.setting_nodes),
 
     _explored_item: $ => choice(
       $._statement,
@@ -1335,7 +1359,19 @@ module.exports = grammar({
 
     model_python: $ => seq('python', $.text),
 
-    measure: $ => prec.dynamic(1, seq(seq($.measured, optional(seq('of', $.name)), repeat(seq('on', $._population)), optional($._period)), $._measure_end)),
+    measure: $ => prec.dynamic(1, seq(seq($.measured, optional(seq('of', $._operation_name)), repeat(seq('on', $._population)), optional($._inner_period)), $._measure_end)),
+
+    _operation_name: $ => choice(
+      $.name,
+      $.text,
+      seq('(', $._expr, ')'),
+      alias($._attribute_operation_name, $.attribute),
+      alias($._index_operation_name, $.index),
+    ),
+
+    _attribute_operation_name: $ => seq($._operation_name, '.', $.name),
+
+    _index_operation_name: $ => seq($._operation_name, '[', $._expr, ']'),
 
     measured: $ => choice(
       seq($.percentile, 'latency'),
@@ -1368,8 +1404,8 @@ module.exports = grammar({
     _window: $ => choice(
       $.window_during,
       $.window_outside,
-      $.window_before,
-      $.window_after,
+      alias($._window_before_window, $.window_before),
+      alias($._window_after_window, $.window_after),
       alias($._window_between_window, $.window_between),
     ),
 
@@ -1377,9 +1413,9 @@ module.exports = grammar({
 
     window_outside: $ => seq('outside', 'faults'),
 
-    window_before: $ => seq('before', $._moment),
+    _window_before_window: $ => seq('before', $._moment),
 
-    window_after: $ => seq('after', $._moment),
+    _window_after_window: $ => seq('after', $._moment),
 
     _window_between_window: $ => seq('between', $._mark_name, 'and', $._moment),
 
@@ -1390,9 +1426,28 @@ module.exports = grammar({
 
     _window_between_period: $ => seq('between', $._time, 'and', $._moment),
 
+    _inner_period: $ => choice(
+      $.window_during,
+      $.window_outside,
+      alias($._window_before_inner_period, $.window_before),
+      alias($._window_after_inner_period, $.window_after),
+      alias($._window_between_inner_period, $.window_between),
+    ),
+
+    _window_before_inner_period: $ => seq('before', $._last_moment),
+
+    _window_after_inner_period: $ => seq('after', $._last_moment),
+
+    _window_between_inner_period: $ => seq('between', $._moment, 'and', $._last_moment),
+
     _moment: $ => choice(
-      $._mark_name,
-      $._time,
+      $._sum,
+      $._edge,
+    ),
+
+    _last_moment: $ => choice(
+      $._population,
+      $._edge,
     ),
 
     _time: $ => $.quantity,
@@ -1401,6 +1456,10 @@ module.exports = grammar({
       $.text,
       $.name,
       seq('(', $._expr, ')'),
+      $._edge,
+    ),
+
+    _edge: $ => choice(
       $.first_fault,
       $.last_heal,
     ),
@@ -1414,13 +1473,13 @@ module.exports = grammar({
     _target: $ => $._sum,
 
     _target_set: $ => choice(
-      alias($._any_of_target_set, $.any_of),
+      $.any_of,
       $.each_of,
       $.all_of,
       $.zone_of,
     ),
 
-    _any_of_target_set: $ => choice(seq('any', optional($._count), 'of', $._population), seq('any', '(', $.arguments, ')', 'of', $._population)),
+    any_of: $ => seq('any', optional($._count), 'of', $._population),
 
     each_of: $ => seq('each', 'of', $._population),
 
@@ -1434,13 +1493,36 @@ module.exports = grammar({
     ),
 
     _count: $ => choice(
+      $._count_product,
+      alias($._binary_count, $.binary),
+    ),
+
+    _binary_count: $ => seq($._count, choice('+', '-'), $._count_product),
+
+    _count_product: $ => choice(
+      $._count_factor,
+      alias($._binary_count_product, $.binary),
+    ),
+
+    _binary_count_product: $ => seq($._count_product, choice('*', '/', '//', '%'), $._count_factor),
+
+    _count_factor: $ => choice(
       $.number,
       $.quantity,
       $.name,
-      alias($._attribute_count, $.attribute),
+      $.count_group,
+      alias($._function_call_count_factor, $.function_call),
+      alias($._attribute_count_factor, $.attribute),
+      alias($._index_count_factor, $.index),
     ),
 
-    _attribute_count: $ => seq($._count, '.', $.name),
+    _function_call_count_factor: $ => seq($.name, '(', optional($.arguments), ')'),
+
+    _attribute_count_factor: $ => seq($._count_factor, '.', $.name),
+
+    _index_count_factor: $ => seq($._count_factor, '[', $._expr, ']'),
+
+    count_group: $ => seq('(', $.arguments, ')'),
 
     _expr: $ => choice(
       $.conditional,
@@ -1564,6 +1646,7 @@ module.exports = grammar({
       $.soft_name,
       $.list,
       $.record,
+      $.set_literal,
       seq('(', $._expr, ')'),
       $.tuple_of,
       seq('(', $.comprehension, ')'),
@@ -1584,24 +1667,23 @@ module.exports = grammar({
 
     list: $ => seq('[', optional(seq(list($._expr), optional(','))), ']'),
 
-    record: $ => seq('{', optional(choice(seq(list($.field), optional(',')), seq($.field, repeat1($.loop)))), '}'),
+    record: $ => seq('{', optional(choice(seq(list($._record_entry), optional(',')), seq($.field, repeat1($.loop)))), '}'),
 
-    field: $ => seq($._key, ':', $._expr),
-
-    _key: $ => choice(
-      $.name,
-      $.text,
-      alias($._attribute_key, $.attribute),
-      alias($._index_key, $.index),
-      alias($._function_call_key, $.function_call),
-      seq('(', $._expr, ')'),
+    _record_entry: $ => choice(
+      $.field,
+      $.merged_record,
     ),
 
-    _attribute_key: $ => seq($._key, '.', $.name),
+    merged_record: $ => seq('**', $._sum),
 
-    _index_key: $ => seq($._key, '[', $._expr, ']'),
+    field: $ => seq(choice($._expr, alias(choice('all', 'any', 'if', 'not'), $.name)), ':', $._expr),
 
-    _function_call_key: $ => seq($._key, '(', optional($.arguments), ')'),
+    set_literal: $ => choice(
+      seq('{', list($._expr), optional(','), '}'),
+      $.set_comprehension,
+    ),
+
+    set_comprehension: $ => seq('{', $.comprehension, '}'),
 
     arguments: $ => choice(
       seq(list($._argument), optional(',')),
@@ -1712,7 +1794,9 @@ module.exports = grammar({
       /\\(u[0-9A-Fa-f]{4}|U[0-9A-Fa-f]{8}|x[0-9A-Fa-f]{2}|[^uUx])/, '{{', '}}',
     )),
 
-    interpolation: $ => seq(token.immediate('{'), choice($._expr, seq('peers', $.text, optional(seq('join', $.text)), optional(seq('when', $._expr)))), '}'),
+    interpolation: $ => seq(token.immediate('{'), choice($._expr, seq('peers', $.text, optional(seq('join', $.text)), optional(seq('when', $._expr)))), optional($.format), '}'),
+
+    format: $ => seq(':', token.immediate(/[^{}"\n]+/)),
 
     comment: $ => /#[^\n]*/,
   },

@@ -330,9 +330,17 @@ lazy from planc_runtime.plan.declarations.container_builders import ulimit as ul
 lazy from planc_runtime.plan.declarations.target_builders import pods as pods
 lazy from planc_runtime.plan.declarations.target_builders import release as release
 lazy from planc_runtime.plan.expressions.command_arguments import each_argument as each_argument
+lazy from planc_runtime.plan.expressions.comprehension_syntax import collect as collect
+lazy from planc_runtime.plan.expressions.comprehension_syntax import (
+    collect_fields as collect_fields,
+)
+lazy from planc_runtime.plan.expressions.comprehension_syntax import items_of as items_of
+lazy from planc_runtime.plan.expressions.comprehension_syntax import parts as parts
+lazy from planc_runtime.plan.expressions.comprehension_syntax import where as where
 lazy from planc_runtime.plan.expressions.environment_variables import env as env
 lazy from planc_runtime.plan.expressions.form_encoding import form_body as form_body
 lazy from planc_runtime.plan.expressions.form_encoding import multipart_body as multipart_body
+lazy from planc_runtime.plan.expressions.path_addresses import address as address
 lazy from planc_runtime.plan.expressions.quantity_and_sql_helpers import (
     exact_number as exact_number,
 )
@@ -343,11 +351,16 @@ lazy from planc_runtime.plan.functions.python_builtins import abs_ as abs_
 lazy from planc_runtime.plan.functions.python_builtins import bool_ as bool_
 lazy from planc_runtime.plan.functions.python_builtins import dict_ as dict_
 lazy from planc_runtime.plan.functions.python_builtins import enumerate_ as enumerate_
+lazy from planc_runtime.plan.functions.python_builtins import formatted as formatted
 lazy from planc_runtime.plan.functions.python_builtins import list_ as list_
+lazy from planc_runtime.plan.functions.python_builtins import merged as merged
 lazy from planc_runtime.plan.functions.python_builtins import method as method
 lazy from planc_runtime.plan.functions.python_builtins import range_ as range_
+lazy from planc_runtime.plan.functions.python_builtins import replaced as replaced
 lazy from planc_runtime.plan.functions.python_builtins import reversed_ as reversed_
 lazy from planc_runtime.plan.functions.python_builtins import round_ as round_
+lazy from planc_runtime.plan.functions.python_builtins import set_ as set_
+lazy from planc_runtime.plan.functions.python_builtins import set_of as set_of
 lazy from planc_runtime.plan.functions.python_builtins import slice_ as slice_
 lazy from planc_runtime.plan.functions.python_builtins import zip_ as zip_
 lazy from planc_runtime.plan.statements.overlaps import allowed_harm as allowed_harm

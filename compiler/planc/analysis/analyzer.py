@@ -6,6 +6,7 @@ One pass collects the errors of all files. A model is built even if there are er
 valid only if there are none.
 """
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from planc import model as m
@@ -13,6 +14,7 @@ from planc.analysis.allowance_checks import check_allowances
 from planc.analysis.clients.client_resolver import client
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
+from planc.analysis.expressions.loop_resolver import check_parts
 from planc.analysis.loading.project_loader import Project, SourceTree
 from planc.analysis.loading.python_module_checks import PythonModules
 from planc.analysis.loading.used_stack import report_different_options
@@ -149,6 +151,9 @@ class Analyzer:
         for node in file.tree.declarations:
             if isinstance(node, Declared):
                 self.declare(file_symbols, node)
+            if isinstance(node, n.Let):
+                for part in _lets_of_parts(node.name):
+                    self.declare(file_symbols, part)
         for used in file.uses:
             library = self.symbols(used.file)
             if used.node.alias:
@@ -302,6 +307,7 @@ class Analyzer:
             )
             return None
         value = self.resolver.analyse(node.value, Scope(symbol.file))
+        check_parts(self.resolver, node.name, value)
         self.resolver.names.sizes[symbol.key] = self.resolver.names.size(value, Scope(symbol.file))
         check_early_value(self.resolver.names, symbol.name, value)
         return m.Let(span=node.span, key=symbol.key, name=symbol.name, value=value)
@@ -452,3 +458,12 @@ class Analyzer:
             for each in order
             if isinstance(each, _EMITTED_DECLARATIONS) and each.key not in own
         )
+
+
+def _lets_of_parts(name: n.Name) -> Iterator[n.Let]:
+    """Yield a `let` for each of several names, which reads the one that has the whole list."""
+    if not isinstance(name, n.Unpacking):
+        return
+    for position, part in enumerate(name.parts):
+        yield n.Let(part.span, part, n.PartOf(part.span, name, position))
+        yield from _lets_of_parts(part)

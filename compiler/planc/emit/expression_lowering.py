@@ -1,18 +1,22 @@
 """Code generation that turns a plan's expressions into Python expressions."""
 
+from functools import reduce
+
 from planc import model as m
 from planc.analysis.expressions.constant_folding import fold
-from planc.emit.python_names import Names
+from planc.emit.python_names import Names, part_key
 from planc.emit.python_tree import (
     Argument,
     Call,
     Code,
     Constant,
     Dict,
+    Generator,
     List,
     Negative,
     Operation,
     Subscript,
+    Tuple,
     Variable,
     entry,
     keyword,
@@ -20,6 +24,7 @@ from planc.emit.python_tree import (
     positional,
 )
 from planc.emit.unit_literals import literal
+from planc.model.expressions import ON_CLUSTER
 from planc_vocabulary.measures import MEASURES
 
 RENAMED = {
@@ -48,6 +53,7 @@ RENAMED = {
             "range",
             "list",
             "dict",
+            "set",
             "bool",
             "reversed",
             "enumerate",
@@ -71,7 +77,6 @@ _FUNCTIONS = {
     "or_else": "or_else",
 }
 _MIRRORED = {"==": "==", "!=": "!=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
-_NODE_FIELD_FUNCTIONS = {"status": "status_of", "log": "log_of"}
 
 
 class Expressions:
@@ -86,6 +91,8 @@ class Expressions:
         self.local = local
         self.enclosing = enclosing
         """The key of the cluster that is being declared, whose variable is not assigned yet."""
+        self.in_loops: Names | None = None
+        """The names of the enclosing comprehensions."""
 
     def maybe(self, expression: m.Expression | None) -> Code:
         return self.lower(expression) if expression is not None else Constant(None)
@@ -136,6 +143,8 @@ class Expressions:
                 return planc("if_else", *map(self.lower, (test, then, otherwise)))
             case m.Comprehension():
                 return self.comprehension(expression)
+            case m.Unpacked() if variable := self.variable_of_part(expression):
+                return Variable(variable)
             case m.Unpacked(written=name, value=whole, position=position, count=count):
                 place = Constant(position), keyword("of", Constant(count))
                 return planc("unpacked", Constant(name), self.lower(whole), *place)
@@ -153,7 +162,8 @@ class Expressions:
         if reference.means == "history":
             return planc("history")
         if reference.means == "item":
-            return planc("item", Constant(reference.name))
+            assert self.in_loops is not None
+            return Variable(self.in_loops.allocate(_item_key(reference.name), reference.name))
         if reference.key and reference.key == self.enclosing:
             return planc("cluster", Constant(reference.name))
         if reference.key:
@@ -187,8 +197,8 @@ class Expressions:
 
     def member(self, value: m.Expression, field: str) -> Code:
         owner = self.operand(value)
-        if value.type in ("nodes", "cluster") and field in _NODE_FIELD_FUNCTIONS:
-            return planc(_NODE_FIELD_FUNCTIONS[field], owner)
+        if value.type in ("nodes", "cluster") and field == "log":
+            return planc("log_of", owner)
         return Subscript(owner, Constant(field))
 
     def items(self, items: tuple[m.Expression, ...], wrapped: bool) -> Code:
@@ -202,12 +212,33 @@ class Expressions:
         return planc("record", code) if wrapped else code
 
     def comprehension(self, part: m.Comprehension) -> Code:
-        loops = (
-            planc("loop", Constant(each.name), *map(self.lower, (each.values, *each.conditions)))
-            for each in part.loops
-        )
-        key = self.options(key=part.field_name)
-        return planc("comprehension", self.lower(part.item), *loops, *key)
+        inner, clauses = Expressions(self.module, self.local, self.enclosing), []
+        outer = self.in_loops or Names(self.module.taken | (self.local or self.module).taken)
+        inner.in_loops = outer.block()
+        for loop in part.loops:
+            values = planc("items_of", Constant(loop.name), inner.lower(loop.values))
+            target = inner.in_loops.bind_parts(_item_key(loop.name), loop.name)
+            clauses.append(Argument(values, f"for {target} in "))
+            clauses += (Argument(planc("where", inner.lower(e)), "if ") for e in loop.conditions)
+        item = inner.lower(part.item)
+        if part.field_name is None:
+            return Generator("planc.collect", item, clauses)
+        field = Tuple(positional(inner.lower(part.field_name), item))
+        return Generator("planc.collect_fields", field, clauses)
+
+    def variable_of_part(self, part: m.Unpacked) -> str | None:
+        """Return the Python name of one of several names, if its loop or its `let` has made one."""
+        positions: list[int] = []
+        whole: m.Expression = part
+        while isinstance(whole, m.Unpacked):
+            positions, whole = [whole.position, *positions], whole.value
+        if not isinstance(whole, m.Reference) or whole.key:
+            return None
+        if whole.means == "item":
+            names, key = self.in_loops, _item_key(whole.name)
+        else:
+            names, key = self.local, self.reference(whole).flat
+        return names and names.find(reduce(part_key, positions, key))
 
     def operand(self, expression: m.Expression) -> Code:
         """Lower an operand, which must not become a plain list, dict or string."""
@@ -232,6 +263,8 @@ class Expressions:
     def apply(self, apply: m.Apply) -> Code:
         if condition := apply.item_condition or apply.quantified:
             return planc("of_items", Constant(apply.function), self.lower(condition))
+        if apply.written:
+            return self.address(apply)
         arguments = [Argument(self.lower(argument)) for argument in apply.arguments]
         if apply.function == "any_of" and (share := _is_share(apply.arguments[0])) is not None:
             arguments.append(keyword("share", Constant(share)))
@@ -240,6 +273,17 @@ class Expressions:
         if apply.by is not None:
             arguments.append(keyword("by", Constant(apply.by)))
         return planc(RENAMED.get(apply.function, apply.function), *arguments)
+
+    def address(self, url: m.Apply) -> Code:
+        """Lower the address for a path from the nodes after `on`, which messages name."""
+        target, *port = url.arguments
+        options = []
+        if url.written == ON_CLUSTER:
+            # The analysis has made `first(running(C) + nodes(C))` of the cluster.
+            while isinstance(target, m.Apply):
+                target = target.arguments[0]
+            options.append(keyword("of_cluster", Constant(True)))
+        return planc("address", *map(self.lower, (target, *port)), *options)
 
     def operator(self, operator: m.Operator) -> Code:
         op, operands = operator.op, operator.operands
@@ -272,6 +316,7 @@ class Expressions:
             arguments.append(keyword("labels", self.operand(measure.labels)))
         if measure.of is not None:
             arguments.append(keyword("of", Constant(measure.of)))
+        arguments += self.options(of=measure.operation)
         if measure.workload is not None:
             arguments.append(keyword("on", self.lower(measure.workload)))
         if measure.window is not None:
@@ -293,6 +338,10 @@ class Expressions:
         if isinstance(other, str):
             return planc("edge", Constant(other))
         return Constant(mark) if other is None else self.number(other)
+
+
+def _item_key(names: str) -> str:
+    return f"item {names}"
 
 
 def _is_share(count: m.Expression) -> bool | None:

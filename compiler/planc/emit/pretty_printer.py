@@ -7,6 +7,7 @@ as in a long comparison of names, the statement is marked `# fmt: skip`.
 """
 
 from dataclasses import dataclass
+from itertools import chain
 
 from planc.emit.python_tree import (
     Argument,
@@ -14,6 +15,7 @@ from planc.emit.python_tree import (
     Call,
     Code,
     Dict,
+    Generator,
     Lambda,
     Method,
     Negative,
@@ -96,6 +98,8 @@ class _Printer:
                 return self.broken(inner, indent, before, f".{name}(){after}")
             case Lambda(head=head, body=body):
                 return self.print(body, indent, before + head, after)
+            case Generator():
+                return self.generator(code, indent, before, after)
             case Bracketed() if code.arguments:
                 return self.bracketed(code, indent, before, after)
             case Subscript(value=Bracketed() | Subscript() as value, index=index):
@@ -116,6 +120,12 @@ class _Printer:
             lines += self.argument(argument, indent + INDENT)
         closing = code.closing.removeprefix(",")
         return [*lines, indent + closing + after]
+
+    def generator(self, code: Generator, indent: str, before: str, after: str) -> list[str]:
+        """Print one clause on each line. They can have no magic trailing comma."""
+        self.unstable = True
+        clauses = (self.print(e.value, indent + INDENT, e.before, "") for e in code.clauses)
+        return [indent + before + code.opening, *chain(*clauses), f"{indent}){after}"]
 
     def argument(self, argument: Argument, indent: str) -> list[str]:
         return self.print_with_comment(
@@ -142,6 +152,8 @@ def can_break(code: Code) -> bool:
             return can_break(inner)
         case Bracketed():
             return bool(code.arguments)
+        case Generator():
+            return True
         case Subscript(value=Bracketed() | Subscript() as value):
             return can_break(value)
     return False

@@ -12,6 +12,7 @@ from collections.abc import Container, Iterable
 
 from planc import model as m
 from planc.emit.unicode_identifiers import short_hash, words_of
+from planc_vocabulary.name_patterns import Pattern, parse_pattern, pattern_text
 
 _RESERVED = frozenset(
     {*keyword.kwlist, *keyword.softkwlist, *dir(builtins), "planc", "s", "run", "PLAN"}
@@ -24,7 +25,7 @@ _MAX_LENGTH = 60
 
 def identifier(name: str) -> str:
     """Convert a name in a plan to an ASCII Python identifier."""
-    plain = re.sub(r"\W", "_", name, flags=re.ASCII)[:_MAX_LENGTH] or "x"
+    plain = re.sub(r"\W", "_", name.replace(", ", "_and_"), flags=re.ASCII)[:_MAX_LENGTH] or "x"
     if _SPECIAL_PREFIX.match(plain) or plain[0].isdigit():
         plain = f"plan_{plain.lstrip('_')}"
     return f"{plain}_" if plain in _RESERVED else plain
@@ -82,6 +83,16 @@ class Names:
         self._given.pop(key, None)
         return self.allocate(key, wanted)
 
+    def bind_parts(self, whole: str, names: str) -> str:
+        """Allocate the names that take the variable `whole` apart, and return them as a target."""
+
+        def bound(pattern: Pattern, owner: str) -> Pattern:
+            if isinstance(pattern, str):
+                return self.bind(owner, identifier(pattern))
+            return tuple(bound(each, part_key(owner, at)) for at, each in enumerate(pattern))
+
+        return pattern_text(bound(parse_pattern(names), whole))
+
     def reserve(self, bind: m.Bind) -> str:
         """Return the Python name of a `let`, which its block needs before the line has run."""
         return self.allocate(_key_of(bind), identifier(bind.name))
@@ -110,6 +121,10 @@ class Names:
         self._numbers[wanted] = number
         self._taken.add(name)
         return name
+
+
+def part_key(owner: str, position: int) -> str:
+    return f"{owner}[{position}]"
 
 
 def _key_of(bind: m.Bind) -> str:

@@ -131,6 +131,17 @@ class Lambda(Code):
         self.body = body
 
 
+class Generator(Code):
+    """`function(item for ... if ...)`. Each clause is an argument with its keywords before it."""
+
+    __slots__ = ("clauses", "opening")
+
+    def __init__(self, function: str, item: Code, clauses: Iterable[Argument]) -> None:
+        self.opening = f"{function}("
+        self.clauses = (Argument(item), *clauses)
+        super().__init__(f"{self.opening}{' '.join(each.flat for each in self.clauses)})")
+
+
 class Subscript(Code):
     __slots__ = ("index", "value")
 

@@ -21,6 +21,7 @@ NODES = frozenset(
         ast.Subscript, ast.keyword, ast.arguments, ast.arg, ast.Compare, ast.BinOp, ast.UnaryOp,
         ast.USub, ast.Lambda, ast.Load, ast.Store, ast.Eq, ast.NotEq, ast.Lt, ast.LtE, ast.Gt,
         ast.GtE, ast.Add, ast.Sub, ast.Mult, ast.Div, ast.FloorDiv, ast.Mod,
+        ast.GeneratorExp, ast.comprehension,
     }
 )  # fmt: skip
 """The allowed types of syntax nodes."""
@@ -44,8 +45,9 @@ PLANC = frozenset(
         "command", "redis", "line", "query", "transaction", "python", "let", "var", "text",
         "peers", "each_argument", "project", "both", "either",
         "negate", "is_in", "contains", "matches", "or_none", "or_else", "if_else", "record",
-        "items", "of_items", "comprehension", "loop", "item", "unpacked", "slice_", "method",
-        "starts_with", "ends_with", "power", "chain",
+        "items", "of_items", "collect", "collect_fields", "items_of", "where", "parts",
+        "unpacked", "slice_", "method", "address",
+        "starts_with", "ends_with", "power", "chain", "set_of", "merged", "formatted", "replaced",
         "joined", "leaving_out",
         "between", "node", "any_of", "each", "all_of", "zone", "others", "group", "links_of",
         "links_to", "links_between", "heal", "fault", "sequence", "together", "pick", "weight",

@@ -19,6 +19,7 @@ UNITS = {
 _DISPLAY_UNITS = {
     "duration": ("s", "ms", "us", "ns"),
     "percent": ("%",),
+    "rate": ("/s",),
     "size": ("GiB", "MiB", "KiB", "B"),
     "bandwidth": ("Gbit/s", "Mbit/s", "Kbit/s", "bit/s"),
 }
@@ -26,7 +27,7 @@ _DISPLAY_UNITS = {
 
 
 def literal(value: m.Scalar, type_name: str, written: str = "") -> Constant:
-    """Lower a constant. An amount keeps its unit, unless that is the base unit of its type.
+    """Lower a constant. An amount keeps its unit.
 
     A spelling is used only if the runtime converts it to exactly the same number.
     """
@@ -38,8 +39,7 @@ def literal(value: m.Scalar, type_name: str, written: str = "") -> Constant:
         except ValueError:
             continue
         if exact:
-            unit = units.UNITS[text.lstrip("-+.0123456789e")]
-            return Constant(value) if unit.factor == 1 else Quantity(value, text)
+            return Quantity(value, text)
     return Constant(value)
 
 

@@ -28,6 +28,9 @@ def used_names(nodes: Iterable[n.Node]) -> set[str]:
             elif isinstance(part, n.HttpCall):
                 # A method may be a column's name.
                 found.add(part.method)
+            elif isinstance(part, n.Measure) and part.of is not None:
+                # So may an operation.
+                found.add(part.of)
         found.update(_names(node, declared))
     return found
 

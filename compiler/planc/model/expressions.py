@@ -28,6 +28,7 @@ ReferenceKind = Literal[
     "history",
 ]
 """The kind of thing that a name refers to."""
+ON_CLUSTER, ON_NODES = "on a cluster", "on nodes"
 ITEM_FUNCTIONS = ("all", "any", "count")
 """The functions that accept a condition on each item of a list."""
 
@@ -99,9 +100,13 @@ class Apply(TypedExpression):
 
     kind: Literal["apply"] = "apply"
     function: str
-    """It may also be `slice`, or `.NAME` for a method, whose first argument is its owner."""
+    """It may also be `.NAME` for a method, whose first argument is its owner, or else
+    `slice`, `set_of`, `merged` (`**`), `formatted` (`{x:03}`) or `replaced` (`set x[k]`).
+    """
     arguments: tuple[Expression, ...] = ()
     by: str | None = None
+    written: str = ""
+    """`ON_CLUSTER` or `ON_NODES` for the `url` made of the `on` of a request with a path."""
 
     @property
     def item_condition(self) -> Operator | None:
@@ -208,7 +213,7 @@ class Comprehension(TypedExpression):
 
 
 class Unpacked(TypedExpression):
-    """One of several names after `for`. `value` is the whole item, which has `count` parts."""
+    """One of several names after `for` or `let`. `value` is the whole, with `count` parts."""
 
     kind: Literal["unpacked"] = "unpacked"
     value: Expression
@@ -252,6 +257,8 @@ class Measure(TypedExpression):
     name: str
     stat: str | None = None
     of: str | None = None
+    operation: Expression | None = None
+    """In place of `of`, the name of an operation that only the run knows."""
     workload: Reference | None = None
     target: Expression | None = None
     metric: Expression | None = None

@@ -191,7 +191,7 @@ def _demanded_errors(bound: m.ExpectMeasure) -> Literal["all", "some"] | None:
 
 def _demands_only_errors(bound: m.ExpectMeasure) -> bool:
     measure = bound.measure
-    is_of_all = not (measure.of or measure.workload or measure.nodes)
+    is_of_all = not (measure.of or measure.operation or measure.workload or measure.nodes)
     return is_of_all and _demanded_errors(bound) == "all"
 
 
@@ -200,7 +200,8 @@ def _failing_requests(parts: list[m.Part]) -> Iterator[str]:
     for part in parts:
         match part:
             case m.Expect(expectation=m.ExpectMeasure(measure=measure) as bound):
-                if (measure.of or measure.workload) and _demanded_errors(bound):
+                is_named = (measure.of or measure.workload) and not measure.operation
+                if is_named and _demanded_errors(bound):
                     workload = measure.workload.name if measure.workload else None
                     yield requests_key(workload, measure.of)
 

@@ -60,6 +60,11 @@ _COUNT_ENDS = re.compile(r"[ \t]*(?:times[ \t]*\{|[+*/.]|-[ \t])")
 """What distinguishes `repeat until times { }`, with a variable named `until`, from a condition."""
 _VALUE_FOLLOWS = re.compile(r"[ \t]*=(?!=)")
 """What distinguishes the name of an argument, as in `f(all = true)`, from a keyword."""
+_COLON_FOLLOWS = re.compile(r"[ \t]*:")
+"""What distinguishes the name of a field, as in `{ not: 1 }`, from a keyword."""
+_SETTINGS_OF_RUN = frozenset({"MIX", "CLIENTS"})
+_SHARE_FOLLOWS = re.compile(r"[ \t]+[\d.]+%")
+"""What distinguishes the operation `keys` in `mix read 50%, keys 50%` from the setting."""
 _SELECTION_FOLLOWS = re.compile(r"[ \t]+(?!(?:for|if|in|and|or|not|else)\b)\w")
 """What distinguishes `each of` and `zone east of` from items named `each` and `zone`."""
 _MEASURE_WORDS = frozenset(word.upper() for word in (*WORD_MEASURES, "recovery"))
@@ -247,6 +252,12 @@ class Lexer:
 
     def _is_used_as_name(self, kind: str, end: int, row: Row) -> bool:
         """Return whether a keyword is a name here, which the text after it decides."""
+        is_in_record = bool(self.brackets) and self.brackets[-1][0] == "_RECORD"
+        if is_in_record and self.kind in ("_RECORD", "COMMA"):
+            if _COLON_FOLLOWS.match(self.text, end):
+                return True
+        elif self.kind == "COMMA" and row.keys() >= _SETTINGS_OF_RUN:
+            return bool(_SHARE_FOLLOWS.match(self.text, end))
         if self.kind in ("LPAR", "COMMA") and _VALUE_FOLLOWS.match(self.text, end):
             return bool(self.brackets) and self.brackets[-1][0] == "LPAR"
         if kind in ("EACH", "ZONE") and {"EACH", "ZONE"} <= row.keys():

@@ -31,6 +31,13 @@ class Text(Node):
     triple: bool = False
 
 
+class Formatted(Node):
+    """`value:03` inside a string."""
+
+    value: Expr
+    specification: str
+
+
 class PeersText(Node):
     """`peers "{name}=http://{ip}:{port.peer}" join ","` inside a string."""
 
@@ -53,9 +60,16 @@ class Name(Node):
 
 
 class Unpacking(Name):
-    """`name, content` after `for`. Its `id` is that text, which names the whole item."""
+    """`name, content` after `for` or `let`. Its `id` is that text, which names the whole item."""
 
     parts: tuple[Name, ...]
+
+
+class PartOf(Node):
+    """The value of one name of a file's `let a, b`. Only the analysis makes this node."""
+
+    whole: Unpacking
+    position: int
 
 
 class Attribute(Node):
@@ -100,7 +114,7 @@ class Call(Node):
 class ListLiteral(Node):
     items: tuple[Expr, ...]
     bare: bool = False
-    """Whether a generated list is printed as the targets `a, b`, without brackets."""
+    """Whether it is written without brackets, as the targets `a, b` are."""
 
     _not_compared: ClassVar[frozenset[str]] = frozenset({"span", "bare"})
 
@@ -109,6 +123,18 @@ class Record(Node):
     """A record literal. A field name is a `Text` only if it has an interpolation."""
 
     fields: tuple[tuple[str | Text, Expr], ...]
+
+
+class MergedRecord(Node):
+    """`{ **base, name: 1 }`. Each run of written fields is one `Record` among its parts."""
+
+    parts: tuple[Expr, ...]
+
+
+class SetLiteral(Node):
+    """`{1, 2}`, or `{ITEM for ...}`."""
+
+    members: ListLiteral | Comprehension
 
 
 class Range(Node):
@@ -204,12 +230,15 @@ class Measure(Node):
     """For `memory growth of T`, `open files of T` and `... of metric S of T`."""
     metric: Expr | None = None
     labels: Expr | None = None
+    operation: Expr | None = None
+    """What follows `of` if it is no plain name."""
 
 
 Expr = (
     Number | Quantity | Text | PeersText | Bool | NoneLiteral | Name | Attribute | Index | Call
     | ListLiteral | Record | Range | Spread | Unary | Binary | Conditional | AnyOf | EachOf
     | AllOf | ZoneOf | Others | Measure | Slice | NamedArgument | PythonCall | Chain | Comprehension
+    | Formatted | MergedRecord | SetLiteral | PartOf
 )  # fmt: skip
 
 # --- calls --------------------------------------------------------------------------------------
@@ -327,6 +356,8 @@ class Assign(Node):
     name: Name
     value: Expr | AnyCall
     poll: Poll | None = None
+    path: tuple[str | Expr, ...] = ()
+    """The fields and indexes after the name, as in `set orders[id].state = value`."""
 
 
 class CallStatement(Node):

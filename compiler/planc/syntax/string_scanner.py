@@ -9,7 +9,12 @@ from dataclasses import dataclass, field
 
 _SIMPLE = re.compile(r'"(?!"")[^"\\{}\n]*"(?!")|""(?!")')
 _SPECIAL = re.compile(r'\\|\{\{|\}\}|[{}"\n]')
-DATA = re.compile(r"""\s*(?:\\?["'][^"'\n]*["']\s*:|[\w.-]+\s*:|[^{}"\n]*;)""")
+_FORMAT = r"""(?:[^][(){}"'\n]?[<>=^])?[-+]?z?#?\d*[,_]?(?:\.\d+)?[bcdeEfFgGosxX%]?"""
+FORMAT = re.compile(rf":({_FORMAT})(?<!:)\Z")
+"""Python's format specification at the end of an interpolation. A space cannot be its sign."""
+DATA = re.compile(
+    rf"""\s*(?:\\?["'][^"'\n]*["']\s*:|[\w.-]+\s*:(?!{_FORMAT}(?<!:)\}})|[^{{}}"\n]*;)"""
+)
 """Text after a `{` that looks like JSON, YAML or configuration instead of an expression."""
 _INTERPOLATION_SPECIAL = re.compile(r'["{}\n]')
 _BRACE = re.compile(r'[{}]|"""')

@@ -15,6 +15,11 @@ def definitions(statement: object) -> Iterator[n.Let]:
             yield from definitions(each)
 
 
+def defined_names(statement: object) -> set[str]:
+    """Return the names that those `let`s define."""
+    return {name.id for each in definitions(statement) for name in bound_names(each.name)}
+
+
 def updated_names(root: object) -> set[str]:
     """Return the outer variables that a statement, or a tuple of them, changes with `set`."""
     if isinstance(root, n.Assign):
@@ -24,13 +29,13 @@ def updated_names(root: object) -> set[str]:
     if type(parts) is tuple:
         for each in parts:
             found |= updated_names(each) - own
-            own.update(let.name.id for let in definitions(each))
+            own.update(defined_names(each))
     return found
 
 
 def written_names(statement: n.Node) -> set[str]:
     """Return the variables whose values after a statement may come from it."""
-    return {each.name.id for each in definitions(statement)} | updated_names(statement)
+    return defined_names(statement) | updated_names(statement)
 
 
 def with_clean_up_last(lines: Iterable[n.Node]) -> list[n.Node]:

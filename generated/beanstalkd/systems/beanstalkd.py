@@ -30,8 +30,8 @@ beanstalkd = planc.service(
         "segment": 10485760,
     },
     needs=[planc.binary("beanstalkd", package="beanstalkd")],
-    ready=planc.ready(planc.tcp_open("jobs"), within=5.0),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    ready=planc.ready(planc.tcp_open("jobs"), within=planc.quantity("5s")),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "syncs_once_a_minute": planc.plant(
             "syncs its log once a minute instead of before each response",
@@ -48,5 +48,5 @@ jobs = planc.client(
     python="jobs:Jobs",
     port="jobs",
     operations=[planc.operation("enqueue", ["v"]), planc.operation("dequeue", [])],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )

@@ -14,8 +14,8 @@ cache = planc.service(
     folder="plans/cache/systems",
     python="mini_redis:main",
     ports={"redis": 6379},
-    ready=planc.ready(planc.log_line("cache \\w+ serves"), within=5.0),
-    stop=planc.stop("SIGTERM", kill_after=1.0),
+    ready=planc.ready(planc.log_line("cache \\w+ serves"), within=planc.quantity("5s")),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("1s")),
     plants={"increments_from_zero": planc.plant("starts every increment from zero")},
 )
 
@@ -50,7 +50,7 @@ cached = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost"],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
 )
 
 # > client pinger over python "checks:Pinger" on port redis {

@@ -17,7 +17,7 @@ raft_kv = planc.service(
     params={
         "election_timeout": planc.quantity("300ms"),
         "heartbeat": planc.quantity("50ms"),
-        "request_timeout": 1.0,
+        "request_timeout": planc.quantity("1s"),
         "snapshot_every": 1000,
         "batch": 64,
         "members": 0,
@@ -25,7 +25,7 @@ raft_kv = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=5.0,
+        within=planc.quantity("5s"),
     ),
     status=planc.status(
         planc.http("GET", "/status", port="http"),
@@ -36,7 +36,7 @@ raft_kv = planc.service(
         "candidate": planc.var("status")["role"] == "candidate",
         "follower": planc.var("status")["role"] == "follower",
     },
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "two_votes_per_term": planc.plant(
             "votes for every candidate that asks, twice in a term if need be",
@@ -147,7 +147,7 @@ kv = planc.client(
     ],
     fail_on=["4xx"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=1.5,
+    timeout=planc.quantity("1.5s"),
 )
 
 # > client roaming_kv over http on port http {
@@ -184,7 +184,7 @@ roaming_kv = planc.client(
     ],
     fail_on=["4xx"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=1.5,
+    timeout=planc.quantity("1.5s"),
     route="any",
 )
 
@@ -222,7 +222,7 @@ forwarding_kv = planc.client(
     ],
     fail_on=["4xx"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="any",
 )
 
@@ -260,7 +260,7 @@ weak_kv = planc.client(
     ],
     fail_on=["4xx"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=1.5,
+    timeout=planc.quantity("1.5s"),
     route="any",
 )
 
@@ -301,6 +301,6 @@ admin = planc.client(
             returns=planc.var("json")["value"],
         ),
     ],
-    timeout=5.0,
+    timeout=planc.quantity("5s"),
     route="leader",
 )

@@ -24,7 +24,7 @@ counter = planc.service(
         planc.binary("go", package="golang-go"),
         planc.binary("counter", path="bin/counter"),
     ],
-    ready=planc.ready(planc.tcp_open("http"), within=10.0),
+    ready=planc.ready(planc.tcp_open("http"), within=planc.quantity("10s")),
     plants={
         "lazy_log": planc.plant(
             "it responds before it has written its log",
@@ -59,5 +59,5 @@ numbers = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
 )

@@ -93,7 +93,7 @@ member = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="client"),
         has=planc.var("json")["health"] == "true",
-        within=15.0,
+        within=planc.quantity("15s"),
     ),
     status=planc.status(
         planc.http("POST", "/v3/maintenance/status", port="client", json={}),
@@ -105,7 +105,7 @@ member = planc.service(
         ),
     ),
     roles={"leader": planc.var("status")["leader"] == planc.var("status")["member"]},
-    stop=planc.stop("SIGTERM", kill_after=5.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("5s")),
     plants={
         "commits_each_write": planc.plant(
             "writes and syncs its database after every change",
@@ -136,5 +136,5 @@ membership = planc.client(
             ),
         ),
     ],
-    timeout=5.0,
+    timeout=planc.quantity("5s"),
 )

@@ -70,7 +70,7 @@ secured_etcd = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="client"),
         has=planc.var("json")["health"] == "true",
-        within=15.0,
+        within=planc.quantity("15s"),
     ),
     status=planc.status(
         planc.http("POST", "/v3/maintenance/status", port="client", json={}),
@@ -82,7 +82,7 @@ secured_etcd = planc.service(
         ),
     ),
     roles={"leader": planc.var("status")["leader"] == planc.var("status")["member"]},
-    stop=planc.stop("SIGTERM", kill_after=5.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("5s")),
     plants={
         "client_certs_optional": planc.plant(
             "does not require client certificates",
@@ -267,7 +267,7 @@ kv = planc.client(
             fails_when=planc.or_none(planc.var("json")["succeeded"]) != True,
         ),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="any",
     headers={"Authorization": planc.text(planc.var("token"))},
     token=planc.token(session, "enter", "alice", "in wonderland"),

@@ -17,7 +17,7 @@ directory = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("code") == 200,
-        within=5.0,
+        within=planc.quantity("5s"),
     ),
 )
 
@@ -35,5 +35,5 @@ caller = planc.client(
         ),
     ],
     fail_on=["503"],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
 )

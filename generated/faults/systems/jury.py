@@ -17,7 +17,7 @@ juror = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=5.0,
+        within=planc.quantity("5s"),
     ),
     status=planc.status(
         planc.http("GET", "/health", port="http"),
@@ -57,6 +57,6 @@ clerk = planc.client(
             returns=planc.var("json")["heard"],
         ),
     ],
-    timeout=10.0,
+    timeout=planc.quantity("10s"),
     route="any",
 )

@@ -31,7 +31,7 @@ gateway = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=20.0,
+        within=planc.quantity("20s"),
     ),
     status=planc.status(
         planc.http("GET", "/health", port="http"),
@@ -43,7 +43,7 @@ gateway = planc.service(
         "half_open": planc.var("status")["breaker"] == "half-open",
         "recovering": planc.var("status")["breaker"] == "recovering",
     },
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     plants={
         "accepts_unsigned_tokens": planc.plant(
             "accepts a token that declares that it needs no signature",
@@ -119,9 +119,9 @@ secure_gateway = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="https"),
         has=planc.var("json")["ok"],
-        within=20.0,
+        within=planc.quantity("20s"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     plants={
         "accepts_old_tls": planc.plant("accepts obsolete TLS versions"),
         "certificate_optional": planc.plant("accepts clients without a certificate"),
@@ -144,9 +144,9 @@ exchange = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=20.0,
+        within=planc.quantity("20s"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
 )
 
 # > service office {
@@ -159,7 +159,7 @@ office = planc.service(
         planc.module("uvicorn", wheel="uvicorn"),
         planc.module("starlette", wheel="starlette"),
     ],
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
 )
 
 # > client door over http on port http {
@@ -340,7 +340,7 @@ clerk = planc.client(
             returns=planc.var("json")["price"],
         ),
     ],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
 )
 
 # > client refusable_clerk over http on port http {
@@ -363,7 +363,7 @@ refusable_clerk = planc.client(
             fails_when=planc.var("code") == 503,
         ),
     ],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
 )
 
 # > client anybody over http on port https {

@@ -24,7 +24,7 @@ grpc_store = planc.service(
             "CssCChtncnBjL2hlYWx0aC92MS9oZWFsdGgucHJvdG8SDmdycGMuaGVhbHRoLnYxIiMKEkhlYWx0aENoZWNrUmVxdWVzdBINCgdzZXJ2aWNlGAEoCSJCChNIZWFsdGhDaGVja1Jlc3BvbnNlEisKBnN0YXR1cxgBKA4yHS5ncnBjLmhlYWx0aC52MS5TZXJ2aW5nU3RhdHVzKk8KDVNlcnZpbmdTdGF0dXMSCwoHVU5LTk9XThAAEgsKB1NFUlZJTkcQARIPCgtOT1RfU0VSVklORxACEhMKD1NFUlZJQ0VfVU5LTk9XThADMloKBkhlYWx0aBJQCgVDaGVjaxIiLmdycGMuaGVhbHRoLnYxLkhlYWx0aENoZWNrUmVxdWVzdBojLmdycGMuaGVhbHRoLnYxLkhlYWx0aENoZWNrUmVzcG9uc2ViBnByb3RvMw==",
             port="rpc",
         ),
-        within=10.0,
+        within=planc.quantity("10s"),
     ),
     plants={
         "racy_compare": planc.plant(
@@ -66,7 +66,7 @@ kv = planc.client(
                 "CssCCh5wbGFucy9ncnBjL3N5c3RlbXMvc3RvcmUucHJvdG8SDWV4YW1wbGUuc3RvcmUaH2dvb2dsZS9wcm90b2J1Zi90aW1lc3RhbXAucHJvdG8iYgoFRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgMEhAKCHJldmlzaW9uGAMgASgDEisKB3dyaXR0ZW4YBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIkwKClB1dFJlcXVlc3QSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgMEhUKCGV4cGVjdGVkGAMgASgMSACIAQFCCwoJX2V4cGVjdGVkMj8KBVN0b3JlEjYKA1B1dBIZLmV4YW1wbGUuc3RvcmUuUHV0UmVxdWVzdBoULmV4YW1wbGUuc3RvcmUuRW50cnliBnByb3RvMw==",
             ),
         ),
-        # > cas(k, old, new) grpc Store.Put { key: k, value: new, expected: if ol...
+        # > cas(k, old, new) grpc Store.Put { key: k, value: new, expected: if old == none then "" else old }
         planc.operation(
             "cas",
             ["k", "old", "new"],
@@ -89,7 +89,7 @@ kv = planc.client(
             ),
         ),
     ],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
 )
 
 # > client feed over grpc "store.proto" on port rpc {
@@ -98,7 +98,7 @@ feed = planc.client(
     over="grpc",
     port="rpc",
     operations=[
-        # > changes(k, last) grpc Store.Watch { key: k } until message.value == l...
+        # > changes(k, last) grpc Store.Watch { key: k } until message.value == last returns messages.value
         planc.operation(
             "changes",
             ["k", "last"],
@@ -112,7 +112,7 @@ feed = planc.client(
             ),
             returns=planc.var("messages")["value"],
         ),
-        # > follow(k) grpc Store.Watch { key: k, after: resume } returns message....
+        # > follow(k) grpc Store.Watch { key: k, after: resume } returns message.value resume message.revision from 0
         planc.operation(
             "follow",
             ["k"],
@@ -128,5 +128,5 @@ feed = planc.client(
             resume_from=0,
         ),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )

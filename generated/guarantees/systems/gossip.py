@@ -21,9 +21,9 @@ gossip = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=5.0,
+        within=planc.quantity("5s"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "overwrites_on_gossip": planc.plant(
             "overwrites its state with incoming gossip instead of merging",
@@ -61,7 +61,7 @@ labels = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )
 
 # > client likes over http on port http {
@@ -88,5 +88,5 @@ likes = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )

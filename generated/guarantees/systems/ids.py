@@ -21,9 +21,9 @@ ids = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=5.0,
+        within=planc.quantity("5s"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "same_node_number": planc.plant("uses the same node number on every node"),
         "reuses_timestamps": planc.plant(
@@ -46,6 +46,6 @@ numbers = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="any",
 )

@@ -21,9 +21,9 @@ leaks = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=10.0,
+        within=planc.quantity("10s"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "leaks_memory": planc.plant("keeps every visit in memory forever"),
         "leaves_files_open": planc.plant("closes a file only every other time"),
@@ -48,5 +48,5 @@ visitor = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=5.0,
+    timeout=planc.quantity("5s"),
 )

@@ -21,9 +21,9 @@ locks = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=5.0,
+        within=planc.quantity("5s"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "racy_grant": planc.plant("grants a lock to two concurrent clients"),
         "no_owner_check": planc.plant("lets any client release a lock"),
@@ -71,7 +71,7 @@ keys = planc.client(
     ],
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )
 
 # > client files over http on port http {
@@ -100,5 +100,5 @@ files = planc.client(
     ],
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )

@@ -21,7 +21,10 @@ storefront = planc.service(
         planc.module("starlette", wheel="starlette"),
         planc.module("httpx", wheel="httpx"),
     ],
-    ready=planc.ready(planc.http("GET", "/health", port="http"), within=10.0),
+    ready=planc.ready(
+        planc.http("GET", "/health", port="http"),
+        within=planc.quantity("10s"),
+    ),
     plants={
         "no_outbox": planc.plant("keeps acknowledged orders only in memory"),
         "stale_cache": planc.plant("never expires a cached price"),
@@ -34,7 +37,10 @@ warehouse = planc.service(
     folder="plans/guarantees/systems",
     python="orders:warehouse",
     ports={"http": 8000},
-    ready=planc.ready(planc.http("GET", "/health", port="http"), within=10.0),
+    ready=planc.ready(
+        planc.http("GET", "/health", port="http"),
+        within=planc.quantity("10s"),
+    ),
     plants={
         "ships_twice": planc.plant("ships an order again when the storefront retries"),
     },
@@ -79,7 +85,7 @@ shop = planc.client(
             means="price(key)",
         ),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )
 
 # > client stock over http on port http {

@@ -21,9 +21,9 @@ permits = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=5.0,
+        within=planc.quantity("5s"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "racy_acquire": planc.plant(
             "grants one permit too many under concurrent requests",
@@ -55,5 +55,5 @@ turnstile = planc.client(
     ],
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )

@@ -21,9 +21,9 @@ replicas = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=5.0,
+        within=planc.quantity("5s"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "ack_before_apply": planc.plant(
             "acknowledges a write that it has not applied itself",
@@ -55,5 +55,5 @@ kv = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=5.0,
+    timeout=planc.quantity("5s"),
 )

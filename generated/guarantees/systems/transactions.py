@@ -22,9 +22,9 @@ transactions = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=5.0,
+        within=planc.quantity("5s"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "no_conflict_check": planc.plant("commits without checking for conflicts"),
         "no_read_validation": planc.plant("does not validate its read set at commit"),
@@ -51,5 +51,5 @@ sql = planc.client(
     ],
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )

@@ -78,9 +78,9 @@ balancer = planc.service(
         "track": "",
     },
     needs=[planc.binary("haproxy", package="haproxy", path="/usr/sbin")],
-    ready=planc.ready(planc.python("balance:checked"), within=10.0),
+    ready=planc.ready(planc.python("balance:checked"), within=planc.quantity("10s")),
     status=planc.status(planc.python("balance:servers")),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "always_round_robin": planc.plant(
             "uses round robin, regardless of the configuration",
@@ -134,8 +134,11 @@ backend = planc.service(
     params={
         "think": [planc.quantity("5ms"), planc.quantity("5ms"), planc.quantity("5ms")],
     },
-    ready=planc.ready(planc.http("GET", "/health", port="http"), within=5.0),
-    stop=planc.stop("SIGTERM", kill_after=1.0),
+    ready=planc.ready(
+        planc.http("GET", "/health", port="http"),
+        within=planc.quantity("5s"),
+    ),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("1s")),
     plants={
         "always_reports_idle": planc.plant(
             "always reports to the balancer that it is idle and fast",
@@ -168,7 +171,7 @@ web = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=4.0,
+    timeout=planc.quantity("4s"),
 )
 
 # > client nurse over http on port http {

@@ -18,9 +18,9 @@ dht = planc.service(
         "lines": 8469,
     },
     needs=[planc.module("kademlia", wheel="kademlia")],
-    ready=planc.ready(planc.tcp_open("lines"), within=20.0),
+    ready=planc.ready(planc.tcp_open("lines"), within=planc.quantity("20s")),
     status=planc.status(planc.python("neighbours:known")),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "no_replicas": planc.plant("keeps each value on one node"),
         "ack_without_store": planc.plant("acknowledges a value that no node stores"),
@@ -56,6 +56,6 @@ directory = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost"],
-    timeout=20.0,
+    timeout=planc.quantity("20s"),
     route="any",
 )

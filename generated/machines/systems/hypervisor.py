@@ -20,12 +20,15 @@ hypervisor = planc.service(
         planc.module("uvicorn", wheel="uvicorn"),
         planc.module("starlette", wheel="starlette"),
     ],
-    ready=planc.ready(planc.http("GET", "/machines", port="http"), within=20.0),
+    ready=planc.ready(
+        planc.http("GET", "/machines", port="http"),
+        within=planc.quantity("20s"),
+    ),
     status=planc.status(
         planc.http("GET", "/machines", port="http"),
         returns=planc.var("json"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=5.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("5s")),
     plants={
         "resumes_when_stopped": planc.plant("resumes a machine that was stopped"),
         "checks_stale_state": planc.plant(
@@ -143,5 +146,5 @@ control = planc.client(
     ],
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=40.0,
+    timeout=planc.quantity("40s"),
 )

@@ -14,7 +14,10 @@ vm = planc.service(
     folder="plans/machines/systems",
     python="vm:main",
     ports={"http": 8000},
-    ready=planc.ready(planc.http("GET", "/status", port="http"), within=5.0),
+    ready=planc.ready(
+        planc.http("GET", "/status", port="http"),
+        within=planc.quantity("5s"),
+    ),
     status=planc.status(
         planc.http("GET", "/status", port="http"),
         returns=planc.var("json"),
@@ -56,5 +59,5 @@ control = planc.client(
     ],
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )

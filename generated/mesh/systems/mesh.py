@@ -37,8 +37,8 @@ store = planc.service(
         "when_full": "noeviction",
     },
     needs=[planc.binary("redis-server", package="redis-server")],
-    ready=planc.ready(planc.tcp_open("redis"), within=10.0),
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    ready=planc.ready(planc.tcp_open("redis"), within=planc.quantity("10s")),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     plants={
         "no_persistence": planc.plant(
             "keeps tasks in memory only",
@@ -69,13 +69,13 @@ api = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=20.0,
+        within=planc.quantity("20s"),
     ),
     status=planc.status(
         planc.http("GET", "/counts?topic=work", port="http"),
         returns=planc.var("json"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     plants={
         "trims_pending_tasks": planc.plant("trims the oldest tasks from the stream"),
         "no_backpressure": planc.plant("accepts more tasks than it can process"),
@@ -100,8 +100,8 @@ agent = planc.service(
     python="mesh.agent:main",
     params={"topic": "work"},
     needs=[planc.module("redis", wheel="redis")],
-    ready=planc.ready(planc.log_line("is here"), within=20.0),
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    ready=planc.ready(planc.log_line("is here"), within=planc.quantity("20s")),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     plants={
         "skips_earlier_tasks": planc.plant(
             "misses tasks that were submitted before the first agent started",
@@ -134,7 +134,7 @@ visitor = planc.client(
     python="visitor:Visitor",
     port="http",
     operations=[planc.operation("add", ["element"]), planc.operation("read", [])],
-    timeout=3.0,
+    timeout=planc.quantity("3s"),
     route="each",
 )
 
@@ -155,7 +155,7 @@ operator = planc.client(
             planc.redis("CONFIG", "SET", "maxmemory", planc.var("bytes")),
         ),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )
 
 # > client desk over http on port http {
@@ -212,5 +212,5 @@ desk = planc.client(
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
     ok_on=["202"],
-    timeout=3.0,
+    timeout=planc.quantity("3s"),
 )

@@ -30,9 +30,9 @@ worker = planc.service(
     ready=planc.ready(
         planc.http("GET", "/models", port="work"),
         has=planc.var("code") == 200,
-        within=20.0,
+        within=planc.quantity("20s"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     plants={
         "reruns_retried_steps": planc.plant("runs a step again when it is retried"),
     },
@@ -52,13 +52,13 @@ coordinator = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="api"),
         has=planc.var("json")["ok"],
-        within=20.0,
+        within=planc.quantity("20s"),
     ),
     status=planc.status(
         planc.http("GET", "/health", port="api"),
         returns=planc.var("json"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     plants={
         "no_transfer_resume": planc.plant(
             "restarts an interrupted transfer from the beginning",
@@ -144,7 +144,7 @@ library = planc.client(
             returns=planc.var("json"),
         ),
     ],
-    timeout=15.0,
+    timeout=planc.quantity("15s"),
 )
 
 # > client features over http on port api {

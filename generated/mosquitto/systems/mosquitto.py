@@ -38,7 +38,7 @@ mosquitto = planc.service(
         planc.binary("mosquitto", path="/usr/sbin/mosquitto", package="mosquitto"),
         planc.binary("mosquitto_sub", package="mosquitto-clients"),
     ],
-    ready=planc.ready(planc.log_line("running"), within=5.0),
+    ready=planc.ready(planc.log_line("running"), within=planc.quantity("5s")),
     plants={
         "saves_seldom": planc.plant(
             "saves only after 1800 changes",

@@ -26,14 +26,14 @@ replica = planc.service(
     ready=planc.ready(
         planc.http("GET", "/status", port="http"),
         has=planc.var("json")["ok"],
-        within=20.0,
+        within=planc.quantity("20s"),
     ),
     status=planc.status(
         planc.http("GET", "/status", port="http"),
         returns=planc.var("json"),
     ),
     roles={"leader": planc.var("status")["role"] == "primary"},
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "small_quorum": planc.plant(
             "uses f+1 votes as a quorum, of which only one may be honest",
@@ -79,11 +79,11 @@ registers = planc.client(
     python="pbft.client:Client",
     port="http",
     operations=[planc.operation("read", ["k"]), planc.operation("write", ["k", "v"])],
-    timeout=3.0,
+    timeout=planc.quantity("3s"),
     route="any",
 )
 
-# > client registers_of_seven over python "pbft.client:ClientOfSeven" on ...
+# > client registers_of_seven over python "pbft.client:ClientOfSeven" on port http {
 registers_of_seven = planc.client(
     "registers_of_seven",
     over="python",
@@ -91,6 +91,6 @@ registers_of_seven = planc.client(
     python="pbft.client:ClientOfSeven",
     port="http",
     operations=[planc.operation("read", ["k"]), planc.operation("write", ["k", "v"])],
-    timeout=3.0,
+    timeout=planc.quantity("3s"),
     route="any",
 )

@@ -21,12 +21,15 @@ peer = planc.service(
         planc.module("uvicorn", wheel="uvicorn"),
         planc.module("starlette", wheel="starlette"),
     ],
-    ready=planc.ready(planc.http("GET", "/status", port="http"), within=20.0),
+    ready=planc.ready(
+        planc.http("GET", "/status", port="http"),
+        within=planc.quantity("20s"),
+    ),
     status=planc.status(
         planc.http("GET", "/status", port="http"),
         returns=planc.var("json"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "no_dedup": planc.plant("delivers a retransmitted message twice"),
         "requeues_out_of_order": planc.plant(
@@ -59,5 +62,5 @@ letters = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=10.0,
+    timeout=planc.quantity("10s"),
 )

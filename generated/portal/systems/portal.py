@@ -21,7 +21,10 @@ portal = planc.service(
         planc.module("python_multipart", wheel="python-multipart"),
         planc.module("websockets", wheel="websockets"),
     ],
-    ready=planc.ready(planc.http("GET", "/health", port="https"), within=20.0),
+    ready=planc.ready(
+        planc.http("GET", "/health", port="https"),
+        within=planc.quantity("20s"),
+    ),
     plants={
         "shared_upload_buffer": planc.plant("converts the latest upload of any user"),
         "ignored_event_id": planc.plant(
@@ -108,7 +111,7 @@ browser = planc.client(
                     planc.var("id"),
                     until=planc.var("code") == 200,
                     every=planc.quantity("50ms"),
-                    within=5.0,
+                    within=planc.quantity("5s"),
                     name="page",
                 ),
                 # > expect page == "PAGE {v}"

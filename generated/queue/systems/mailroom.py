@@ -14,8 +14,8 @@ mailroom = planc.service(
     folder="plans/queue/systems",
     python="mailroom:main",
     ports={"lines": 7000},
-    ready=planc.ready(planc.tcp_open("lines"), within=5.0),
-    stop=planc.stop("SIGTERM", kill_after=1.0),
+    ready=planc.ready(planc.tcp_open("lines"), within=planc.quantity("5s")),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("1s")),
     plants={
         "delivers_twice": planc.plant("delivers a message without removing it"),
         "forgets_elements": planc.plant("keeps only ten elements of a set"),
@@ -46,7 +46,7 @@ post = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost"],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
 )
 
 # > client labels over tcp on port lines {
@@ -68,7 +68,7 @@ labels = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost"],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
 )
 
 # > client numbers over tcp on port lines {
@@ -85,6 +85,6 @@ numbers = planc.client(
             unknown_when=planc.var("reply") == "WHAT",
         ),
     ],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
     route="each",
 )

@@ -53,9 +53,9 @@ serf = planc.service(
         planc.binary("serf", package="serf", path="/usr/bin"),
         planc.module("umsgpack", wheel="u-msgpack-python"),
     ],
-    ready=planc.ready(planc.tcp_open("rpc"), within=10.0),
+    ready=planc.ready(planc.tcp_open("rpc"), within=planc.quantity("10s")),
     status=planc.status(planc.python("agents:counts")),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "wrong_bind_address": planc.plant(
             "listens on an address that no other agent sends to",

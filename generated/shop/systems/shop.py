@@ -22,9 +22,9 @@ shop = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=5.0,
+        within=planc.quantity("5s"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     plants={
         "no_role_check": planc.plant("lets every role do everything"),
         "fails_with_dependency": planc.plant("fails when the price service does"),
@@ -55,6 +55,6 @@ counter = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     headers={"Accept": "application/json"},
 )

@@ -18,12 +18,15 @@ shelf = planc.service(
         planc.module("uvicorn", wheel="uvicorn"),
         planc.module("starlette", wheel="starlette"),
     ],
-    ready=planc.ready(planc.http("GET", "/blobs", port="http"), within=20.0),
+    ready=planc.ready(
+        planc.http("GET", "/blobs", port="http"),
+        within=planc.quantity("20s"),
+    ),
     status=planc.status(
         planc.http("GET", "/blobs", port="http"),
         returns=planc.record({"blobs": planc.len_(planc.var("json")["names"])}),
     ),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
 )
 
 # > service tiered {
@@ -39,13 +42,13 @@ tiered = planc.service(
     ready=planc.ready(
         planc.http("GET", "/status", port="http"),
         has=planc.var("json")["ready"],
-        within=20.0,
+        within=planc.quantity("20s"),
     ),
     status=planc.status(
         planc.http("GET", "/status", port="http"),
         returns=planc.var("json"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "unvalidated_thresholds": planc.plant(
             "accepts thresholds that leave no gap between promotion and demotion",
@@ -112,5 +115,5 @@ objects = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=5.0,
+    timeout=planc.quantity("5s"),
 )

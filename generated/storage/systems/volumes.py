@@ -21,12 +21,15 @@ volume = planc.service(
         planc.module("uvicorn", wheel="uvicorn"),
         planc.module("starlette", wheel="starlette"),
     ],
-    ready=planc.ready(planc.http("GET", "/status", port="http"), within=20.0),
+    ready=planc.ready(
+        planc.http("GET", "/status", port="http"),
+        within=planc.quantity("20s"),
+    ),
     status=planc.status(
         planc.http("GET", "/status", port="http"),
         returns=planc.var("json"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "trusts_first_version": planc.plant(
             "trusts the first node that reports a version as the newest",
@@ -66,6 +69,6 @@ blocks = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=5.0,
+    timeout=planc.quantity("5s"),
     route="any",
 )

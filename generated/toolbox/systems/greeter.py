@@ -41,8 +41,8 @@ greeter = planc.service(
     ports={"http": 8080},
     params={"greeting": "hello"},
     needs=[planc.binary("python3", package="python3", path="/usr/bin/python3")],
-    ready=planc.ready(planc.log_line("ready to \\w+"), within=10.0),
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    ready=planc.ready(planc.log_line("ready to \\w+"), within=planc.quantity("10s")),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
     plants={
         "omits_name": planc.plant(
             "omits the name from the greeting",

@@ -49,7 +49,7 @@ etcd_3_5_1 = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="client"),
         has=planc.var("json")["health"] == "true",
-        within=15.0,
+        within=planc.quantity("15s"),
     ),
     status=planc.status(
         planc.http("POST", "/v3/maintenance/status", port="client", json={}),
@@ -62,7 +62,7 @@ etcd_3_5_1 = planc.service(
             },
         ),
     ),
-    stop=planc.stop("SIGTERM", kill_after=5.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("5s")),
 )
 
 # > service etcd_3_4_23 {
@@ -106,7 +106,7 @@ etcd_3_4_23 = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="client"),
         has=planc.var("json")["health"] == "true",
-        within=15.0,
+        within=planc.quantity("15s"),
     ),
     status=planc.status(
         planc.http("POST", "/v3/maintenance/status", port="client", json={}),
@@ -119,7 +119,7 @@ etcd_3_4_23 = planc.service(
             },
         ),
     ),
-    stop=planc.stop("SIGTERM", kill_after=5.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("5s")),
 )
 
 # > service etcd_3_5_21 {
@@ -163,7 +163,7 @@ etcd_3_5_21 = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="client"),
         has=planc.var("json")["health"] == "true",
-        within=15.0,
+        within=planc.quantity("15s"),
     ),
     status=planc.status(
         planc.http("POST", "/v3/maintenance/status", port="client", json={}),
@@ -176,7 +176,7 @@ etcd_3_5_21 = planc.service(
             },
         ),
     ),
-    stop=planc.stop("SIGTERM", kill_after=5.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("5s")),
 )
 
 # > client keys over http on port client {
@@ -237,7 +237,7 @@ keys = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=5.0,
+    timeout=planc.quantity("5s"),
 )
 
 # > client watcher over python "watching:Watcher" on port client {
@@ -248,5 +248,5 @@ watcher = planc.client(
     python="watching:Watcher",
     port="client",
     operations=[planc.operation("watch", ["k", "revision", "until"])],
-    timeout=10.0,
+    timeout=planc.quantity("10s"),
 )

@@ -25,14 +25,14 @@ locker = planc.service(
     ready=planc.ready(
         planc.http("GET", "/status", port="http"),
         has=planc.var("json")["holding"] == False,
-        within=10.0,
+        within=planc.quantity("10s"),
     ),
     status=planc.status(
         planc.http("GET", "/status", port="http"),
         returns=planc.var("json"),
     ),
     roles={"leader": planc.var("status")["holding"]},
-    stop=planc.stop("SIGTERM", kill_after=2.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("2s")),
 )
 
 # > client numbers over http on port http {
@@ -51,5 +51,5 @@ numbers = planc.client(
     ],
     fail_on=["409"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=15.0,
+    timeout=planc.quantity("15s"),
 )

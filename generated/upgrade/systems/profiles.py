@@ -58,6 +58,6 @@ profiles = planc.client(
             planc.line(planc.text("PUT ", planc.var("k"), " ", planc.var("v"))),
         ),
     ],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
     route="any",
 )

@@ -21,13 +21,13 @@ notes = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="http"),
         has=planc.var("json")["ok"],
-        within=20.0,
+        within=planc.quantity("20s"),
     ),
     status=planc.status(
         planc.http("GET", "/health", port="http"),
         returns=planc.var("json"),
     ),
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     plants={
         "quorum_of_one": planc.plant("counts itself alone as a majority"),
         "no_write_back": planc.plant("returns a value that a later read may not see"),
@@ -57,6 +57,6 @@ notebook = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="any",
 )

@@ -47,6 +47,8 @@ _HANDWRITTEN = frozenset({"name", "id", "number", "quantity", "text", "interpola
 """Single-token rules and string content, which `_TAIL` defines by hand."""
 _NAMES_BY_LOOKAHEAD = ("each", "zone")
 """Keywords that planc's lexer takes for names if no selection of nodes follows."""
+_FIELD_KEYWORDS = ("all", "any", "if", "not")
+"""Keywords that start an expression, and that planc's lexer takes for names before a colon."""
 
 _HEAD = """\
 // The grammar of .plan files for editors, generated from grammar/planc_grammar/plan.lark:
@@ -86,7 +88,6 @@ module.exports = grammar({
     [$._signed, $._function_call_postfix],
     [$._signed, $._index_postfix, $.slice],
     [$.expect_reached, $.soft_name],
-    [$.operation, $._key],
     [$._population, $._function_call_postfix],
     [$._population, $._index_postfix, $.slice],
     [$.range_of, $._binary_sum],
@@ -94,7 +95,8 @@ module.exports = grammar({
     [$.forwarding, $.status_word],
     [$.each_of, $.soft_name],
     [$.zone_of, $.soft_name],
-    [$._any_of_target_set, $.quantifier_call],
+    [$.count_group, $.quantifier_call],
+    [$.operation, $._atom],
     // So does the word after the first one of a measure.
     [$.measured, $.soft_name],
   ],
@@ -142,7 +144,9 @@ _TAIL = """
       /\\\\(u[0-9A-Fa-f]{4}|U[0-9A-Fa-f]{8}|x[0-9A-Fa-f]{2}|[^uUx])/, '{{', '}}',
     )),
 
-    interpolation: $ => seq(token.immediate('{'), choice(%s), '}'),
+    interpolation: $ => seq(token.immediate('{'), choice(%s), optional($.format), '}'),
+
+    format: $ => seq(':', token.immediate(/[^{}"\\n]+/)),
 
     comment: $ => /#[^\\n]*/,
   },
@@ -306,6 +310,9 @@ def _definition(name: str, body: str) -> str:
         body = f"prec.dynamic(1, {body})"  # Otherwise `call` is read as the name of a user.
     elif name in ("python_call", "zone_of"):
         body = body.replace("', ", "', optional($._after_keyword), ", 1)
+    elif name == "field":
+        keywords = ", ".join(map(_quoted, _FIELD_KEYWORDS))
+        body = body.replace("$._expr", f"choice($._expr, alias(choice({keywords}), $.name))", 1)
     elif name == "measured_nodes":
         body = "seq($._population, repeat(seq(alias($._node_comma, ','), $._population)))"
     return f"    {name}: $ => {body},\n"
@@ -336,6 +343,7 @@ _QUERIES = """
 (content_lines) @string
 (text ["\\"" "\\"\\"\\""] @string)
 (escape) @string.escape
+(format) @string.special
 (interpolation ["{" "}"] @punctuation.special)
 (number) @number
 (quantity) @number

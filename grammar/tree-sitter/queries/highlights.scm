@@ -12,6 +12,7 @@
 (content_lines) @string
 (text ["\"" "\"\"\""] @string)
 (escape) @string.escape
+(format) @string.special
 (interpolation ["{" "}"] @punctuation.special)
 (number) @number
 (quantity) @number

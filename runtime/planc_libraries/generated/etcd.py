@@ -68,7 +68,7 @@ etcd = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="client"),
         has=planc.var("json")["health"] == "true",
-        within=30.0,
+        within=planc.quantity("30s"),
     ),
     status=planc.status(
         planc.http("POST", "/v3/maintenance/status", port="client", json={}),
@@ -94,7 +94,7 @@ etcd = planc.service(
         every=planc.quantity("500ms"),
     ),
     roles={"leader": planc.var("status")["leader"] == planc.var("status")["member"]},
-    stop=planc.stop("SIGTERM", kill_after=5.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("5s")),
     plants={
         "slow_election": planc.plant(
             "waits eight seconds for a leader before it elects another",
@@ -207,7 +207,7 @@ kv = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "429", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="any",
 )
 
@@ -250,7 +250,7 @@ serializable_kv = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "429", "5xx"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="any",
 )
 
@@ -299,7 +299,7 @@ admin = planc.client(
             ),
         ),
     ],
-    timeout=5.0,
+    timeout=planc.quantity("5s"),
     route="any",
 )
 

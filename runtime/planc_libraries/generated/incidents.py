@@ -35,7 +35,7 @@ def busy_crash(service: planc.Expr) -> planc.Action:
         # > pause service
         planc.pause(service),
         # > wait 2s
-        planc.do_wait(2.0),
+        planc.do_wait(planc.quantity("2s")),
         # > resume service
         planc.resume(service),
         # > wait 200ms
@@ -139,7 +139,7 @@ def long_outage(service: planc.Expr, callers: planc.Expr) -> planc.Action:
         # > stop service
         planc.stop(service),
         # > wait 10s
-        planc.do_wait(10.0),
+        planc.do_wait(planc.quantity("10s")),
         # > start service
         planc.start(service),
     )
@@ -155,7 +155,7 @@ def stall(service: planc.Expr, callers: planc.Expr) -> planc.Action:
         # > pause service
         planc.pause(service),
         # > wait 6s
-        planc.do_wait(6.0),
+        planc.do_wait(planc.quantity("6s")),
         # > resume service
         planc.resume(service),
     )
@@ -223,7 +223,7 @@ def lost_replies(service: planc.Expr, callers: planc.Expr) -> planc.Action:
         # > partition service -> callers
         planc.partition_one_way(service, callers),
         # > wait 1s
-        planc.do_wait(1.0),
+        planc.do_wait(planc.quantity("1s")),
         # > cut connections of service
         planc.cut(service),
         # > wait 200ms
@@ -243,11 +243,11 @@ def lost_requests(service: planc.Expr, callers: planc.Expr) -> planc.Action:
         # > isolate service
         planc.isolate(service),
         # > wait 1s
-        planc.do_wait(1.0),
+        planc.do_wait(planc.quantity("1s")),
         # > cut connections of service
         planc.cut(service),
         # > wait 1s
-        planc.do_wait(1.0),
+        planc.do_wait(planc.quantity("1s")),
         # > heal service
         planc.heal(service),
     )
@@ -279,7 +279,7 @@ def leader_alone(members: planc.Expr) -> planc.Action:
         # > heal members
         planc.heal(members),
         # > wait 2s
-        planc.do_wait(2.0),
+        planc.do_wait(planc.quantity("2s")),
     )
 
 
@@ -293,11 +293,11 @@ def follower_alone(members: planc.Expr) -> planc.Action:
         # > partition any 1 of followers(members) | others
         planc.partition(planc.any_of(1, planc.followers(members)), planc.others()),
         # > wait 3s
-        planc.do_wait(3.0),
+        planc.do_wait(planc.quantity("3s")),
         # > heal members
         planc.heal(members),
         # > wait 2s
-        planc.do_wait(2.0),
+        planc.do_wait(planc.quantity("2s")),
     )
 
 
@@ -316,11 +316,11 @@ def node_alone(members: planc.Expr) -> planc.Action:
                 # > partition one_member | others
                 planc.partition(one_member, planc.others()),
                 # > wait 5s
-                planc.do_wait(5.0),
+                planc.do_wait(planc.quantity("5s")),
                 # > heal members
                 planc.heal(members),
                 # > wait 2s
-                planc.do_wait(2.0),
+                planc.do_wait(planc.quantity("2s")),
             ),
         ),
     )
@@ -352,7 +352,7 @@ def deaf_leader(members: planc.Expr) -> planc.Action:
         # > heal members
         planc.heal(members),
         # > wait 2s
-        planc.do_wait(2.0),
+        planc.do_wait(planc.quantity("2s")),
     )
 
 
@@ -382,7 +382,7 @@ def mute_leader(members: planc.Expr) -> planc.Action:
         # > heal members
         planc.heal(members),
         # > wait 2s
-        planc.do_wait(2.0),
+        planc.do_wait(planc.quantity("2s")),
     )
 
 
@@ -396,11 +396,11 @@ def bridge_partition(members: planc.Expr) -> planc.Action:
         # > bridge through any 1 of followers(members)
         planc.bridge(planc.any_of(1, planc.followers(members))),
         # > wait 5s
-        planc.do_wait(5.0),
+        planc.do_wait(planc.quantity("5s")),
         # > heal members
         planc.heal(members),
         # > wait 2s
-        planc.do_wait(2.0),
+        planc.do_wait(planc.quantity("2s")),
     )
 
 
@@ -430,7 +430,7 @@ def stalled_leader(members: planc.Expr) -> planc.Action:
         # > resume members
         planc.resume(members),
         # > wait 2s
-        planc.do_wait(2.0),
+        planc.do_wait(planc.quantity("2s")),
     )
 
 
@@ -444,7 +444,7 @@ def lagging_follower(members: planc.Expr) -> planc.Action:
         # > partition any 1 of followers(members) | others
         planc.partition(planc.any_of(1, planc.followers(members)), planc.others()),
         # > wait 3s
-        planc.do_wait(3.0),
+        planc.do_wait(planc.quantity("3s")),
         # > heal members
         planc.heal(members),
         # > pause leader(members)
@@ -484,7 +484,7 @@ def lagging_follower(members: planc.Expr) -> planc.Action:
         # > heal members
         planc.heal(members),
         # > wait 2s
-        planc.do_wait(2.0),
+        planc.do_wait(planc.quantity("2s")),
     )
 
 
@@ -503,11 +503,11 @@ def stalled_node(members: planc.Expr) -> planc.Action:
                 # > pause one_member
                 planc.pause(one_member),
                 # > wait 5s
-                planc.do_wait(5.0),
+                planc.do_wait(planc.quantity("5s")),
                 # > resume members
                 planc.resume(members),
                 # > wait 2s
-                planc.do_wait(2.0),
+                planc.do_wait(planc.quantity("2s")),
             ),
         ),
     )
@@ -527,9 +527,9 @@ def all_crash(members: planc.Expr) -> planc.Action:
         # > start members
         planc.start(members),
         # > eventually within 30s ready(members)
-        planc.do_eventually(planc.is_ready(members), within=30.0),
+        planc.do_eventually(planc.is_ready(members), within=planc.quantity("30s")),
         # > wait 2s
-        planc.do_wait(2.0),
+        planc.do_wait(planc.quantity("2s")),
     )
 
 
@@ -547,9 +547,9 @@ def all_lose_power(members: planc.Expr) -> planc.Action:
         # > heal members
         planc.heal(members),
         # > eventually within 30s ready(members)
-        planc.do_eventually(planc.is_ready(members), within=30.0),
+        planc.do_eventually(planc.is_ready(members), within=planc.quantity("30s")),
         # > wait 2s
-        planc.do_wait(2.0),
+        planc.do_wait(planc.quantity("2s")),
     )
 
 
@@ -560,7 +560,7 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
         "next_leader_loses_power",
         # > wait 1500ms
         planc.do_wait(planc.quantity("1500ms")),
-        # > wait until count(leaders(members)) == 1 and count(followers(members))...
+        # > wait until count(leaders(members)) == 1 and count(followers(members)) >= int(count(nodes(members)) / 2) within 30s
         planc.do_wait_until(
             planc.both(
                 planc.count(planc.leaders(members)) == 1,
@@ -569,14 +569,14 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
                 )
                 >= planc.int_(planc.count(planc.nodes_of(members)) / 2),
             ),
-            within=30.0,
+            within=planc.quantity("30s"),
         ),
         # > for last_leader in leader(members) {
         planc.for_each(
             "last_leader",
             planc.leader(members),
             lambda last_leader: planc.sequence(
-                # > for next_leader in followers(members)[int(count(nodes(members)) / 2) ...
+                # > for next_leader in followers(members)[int(count(nodes(members)) / 2) - 1] {
                 planc.for_each(
                     "next_leader",
                     planc.followers(
@@ -588,7 +588,7 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
                             "one_member",
                             planc.nodes_of(members),
                             lambda one_member: planc.sequence(
-                                # > when one_member.index > next_leader.index and one_member.index != las...
+                                # > when one_member.index > next_leader.index and one_member.index != last_leader.index {
                                 planc.when(
                                     planc.both(
                                         one_member["index"] > next_leader["index"],
@@ -602,7 +602,7 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
                             ),
                         ),
                         # > wait 2s
-                        planc.do_wait(2.0),
+                        planc.do_wait(planc.quantity("2s")),
                         # > lose unsynced writes of next_leader
                         planc.lose_unsynced(next_leader),
                         # > for one_member in nodes(members) {
@@ -610,7 +610,7 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
                             "one_member",
                             planc.nodes_of(members),
                             lambda one_member: planc.sequence(
-                                # > when one_member.index < next_leader.index or one_member.index == last...
+                                # > when one_member.index < next_leader.index or one_member.index == last_leader.index {
                                 planc.when(
                                     planc.either(
                                         one_member["index"] < next_leader["index"],
@@ -628,7 +628,7 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
                             "one_member",
                             planc.nodes_of(members),
                             lambda one_member: planc.sequence(
-                                # > when one_member.index > next_leader.index and one_member.index != las...
+                                # > when one_member.index > next_leader.index and one_member.index != last_leader.index {
                                 planc.when(
                                     planc.both(
                                         one_member["index"] > next_leader["index"],
@@ -664,7 +664,7 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
             ),
         ),
         # > wait 2s
-        planc.do_wait(2.0),
+        planc.do_wait(planc.quantity("2s")),
     )
 
 
@@ -843,7 +843,7 @@ def crash_after_commit(service: planc.Expr) -> planc.Action:
         # > wait until writes_held() within 1min
         planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > repeat 1000 times {
         planc.repeat(
             1000,
@@ -871,7 +871,7 @@ def crash_mid_write(service: planc.Expr) -> planc.Action:
         # > wait until writes_held() within 1min
         planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > wait 5ms
         planc.do_wait(planc.quantity("5ms")),
         # > crash service
@@ -892,7 +892,7 @@ def crash_mid_job(service: planc.Expr) -> planc.Action:
         planc.repeat(
             5,
             # > wait until writes_sent() within 1s
-            planc.do_wait_until(planc.writes_sent(), within=1.0),
+            planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
             # > wait 400ms
             planc.do_wait(planc.quantity("400ms")),
         ),
@@ -917,7 +917,7 @@ def restart_mid_write(service: planc.Expr) -> planc.Action:
         # > wait until writes_held() within 1min
         planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > stop service
         planc.stop(service),
         # > start service
@@ -933,7 +933,7 @@ def replace_mid_write(service: planc.Expr) -> planc.Action:
         # > wait until writes_held() within 1min
         planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > upgrade service with env PLANC_REPLACED = "1" all at once
         planc.upgrade(
             service,
@@ -957,7 +957,7 @@ def crash_in_outage(
         # > stop service
         planc.stop(service),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > await_answers(30)
         await_answers(planc.let("polls", 30)),
         # > crash callers
@@ -981,7 +981,7 @@ def crash_with_blocked_job(service: planc.Expr, workers: planc.Expr) -> planc.Ac
         # > pause workers
         planc.pause(workers),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > await_answers(40)
         await_answers(planc.let("polls", 40)),
         # > partition service | workers
@@ -989,7 +989,7 @@ def crash_with_blocked_job(service: planc.Expr, workers: planc.Expr) -> planc.Ac
         # > resume workers
         planc.resume(workers),
         # > wait 1s
-        planc.do_wait(1.0),
+        planc.do_wait(planc.quantity("1s")),
         # > crash workers
         planc.crash(workers),
         # > cut connections of service
@@ -1011,7 +1011,7 @@ def brief_outage(service: planc.Expr, callers: planc.Expr) -> planc.Action:
         # > stop service
         planc.stop(service),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > await_answers(120)
         await_answers(planc.let("polls", 120)),
         # > repeat 5 times {
@@ -1022,7 +1022,10 @@ def brief_outage(service: planc.Expr, callers: planc.Expr) -> planc.Action:
                 planc.writes_answered(),
                 [
                     # > wait until writes_sent() within 1s
-                    planc.do_wait_until(planc.writes_sent(), within=1.0),
+                    planc.do_wait_until(
+                        planc.writes_sent(),
+                        within=planc.quantity("1s"),
+                    ),
                     # > await_answers(4)
                     await_answers(planc.let("polls", 4)),
                 ],
@@ -1043,9 +1046,9 @@ def lasting_outage(service: planc.Expr, callers: planc.Expr) -> planc.Action:
         # > stop service
         planc.stop(service),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > wait 10s
-        planc.do_wait(10.0),
+        planc.do_wait(planc.quantity("10s")),
         # > start service
         planc.start(service),
     )
@@ -1061,7 +1064,7 @@ def brief_stall(service: planc.Expr, callers: planc.Expr) -> planc.Action:
         # > pause service
         planc.pause(service),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > await_answers(120)
         await_answers(planc.let("polls", 120)),
         # > resume service
@@ -1079,9 +1082,9 @@ def lasting_stall(service: planc.Expr, callers: planc.Expr) -> planc.Action:
         # > pause service
         planc.pause(service),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > wait 6s
-        planc.do_wait(6.0),
+        planc.do_wait(planc.quantity("6s")),
         # > resume service
         planc.resume(service),
     )
@@ -1130,9 +1133,9 @@ def drop_replies(service: planc.Expr, callers: planc.Expr) -> planc.Action:
         # > partition service -> callers
         planc.partition_one_way(service, callers),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > wait 1s
-        planc.do_wait(1.0),
+        planc.do_wait(planc.quantity("1s")),
         # > cut connections of service
         planc.cut(service),
         # > heal service
@@ -1155,7 +1158,7 @@ def drop_later_replies(service: planc.Expr, callers: planc.Expr) -> planc.Action
                 # > slow links of service by 80ms
                 planc.slow(planc.links_of(service), planc.quantity("80ms")),
                 # > wait until writes_sent() within 1s
-                planc.do_wait_until(planc.writes_sent(), within=1.0),
+                planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
                 # > wait into_reply
                 planc.do_wait(into_reply),
                 # > cut connections of service
@@ -1165,7 +1168,7 @@ def drop_later_replies(service: planc.Expr, callers: planc.Expr) -> planc.Action
                 # > await_answers(20)
                 await_answers(planc.let("polls", 20)),
                 # > wait until writes_sent() within 1s
-                planc.do_wait_until(planc.writes_sent(), within=1.0),
+                planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
             ),
         ),
     )
@@ -1181,7 +1184,7 @@ def drop_requests(service: planc.Expr, callers: planc.Expr) -> planc.Action:
         # > isolate service
         planc.isolate(service),
         # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=1.0),
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
         # > wait 500ms
         planc.do_wait(planc.quantity("500ms")),
         # > cut connections of service

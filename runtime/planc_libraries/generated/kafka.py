@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > client topic over python "planc_libraries.kafka_clients:Topic" on por...
+# > client topic over python "planc_libraries.kafka_clients:Topic" on port kafka {
 topic = planc.client(
     "topic",
     over="python",
@@ -20,7 +20,7 @@ topic = planc.client(
         planc.operation("add", ["element"]),
         planc.operation("read", []),
     ],
-    timeout=3.0,
+    timeout=planc.quantity("3s"),
     route="leader",
 )
 
@@ -156,10 +156,13 @@ kafka = planc.service(
         planc.binary("java", package="default-jre-headless"),
         planc.module("aiokafka", wheel="planc[kafka]"),
     ],
-    ready=planc.ready(planc.python("planc_libraries.kafka_status:ready"), within=180.0),
+    ready=planc.ready(
+        planc.python("planc_libraries.kafka_status:ready"),
+        within=planc.quantity("180s"),
+    ),
     status=planc.status(planc.python("planc_libraries.kafka_status:status")),
     roles={"leader": planc.var("status")["role"] == "leader"},
-    stop=planc.stop("SIGTERM", kill_after=15.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("15s")),
     plants={
         "leader_only": planc.plant(
             "acknowledges a record that only the leader has",

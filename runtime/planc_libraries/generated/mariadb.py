@@ -50,7 +50,7 @@ registers = planc.client(
             ),
         ),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="leader",
     connect={
         "host": planc.var("node")["ip"],
@@ -225,7 +225,7 @@ mariadb = planc.service(
     ],
     ready=planc.ready(
         planc.python("planc_libraries.mariadb_status:ready"),
-        within=60.0,
+        within=planc.quantity("60s"),
     ),
     status=planc.status(planc.python("planc_libraries.mariadb_status:status")),
     roles={"leader": planc.var("status")["role"] == "primary"},
@@ -337,11 +337,11 @@ mysql = planc.service(
     ],
     ready=planc.ready(
         planc.python("planc_libraries.mariadb_status:ready"),
-        within=60.0,
+        within=planc.quantity("60s"),
     ),
     status=planc.status(planc.python("planc_libraries.mariadb_status:status")),
     roles={"leader": planc.var("status")["role"] == "primary"},
-    stop=planc.stop("SIGTERM", kill_after=15.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("15s")),
     plants={
         "no_log_flush": planc.plant(
             "responds before its log is written",
@@ -375,7 +375,7 @@ sessions = planc.client(
     },
 )
 
-# > client admin over python "planc_libraries.mariadb_replication:Admin" ...
+# > client admin over python "planc_libraries.mariadb_replication:Admin" on port sql {
 admin = planc.client(
     "admin",
     over="python",
@@ -383,7 +383,7 @@ admin = planc.client(
     python="planc_libraries.mariadb_replication:Admin",
     port="sql",
     operations=[planc.operation("promote", [])],
-    timeout=30.0,
+    timeout=planc.quantity("30s"),
 )
 
 # > cluster mariadb_nodes {

@@ -51,11 +51,11 @@ mongodb = planc.service(
     ],
     ready=planc.ready(
         planc.python("planc_libraries.mongodb_status:ready"),
-        within=120.0,
+        within=planc.quantity("120s"),
     ),
     status=planc.status(planc.python("planc_libraries.mongodb_status:status")),
     roles={"leader": planc.var("status")["role"] == "primary"},
-    stop=planc.stop("SIGTERM", kill_after=15.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("15s")),
     plants={
         "primary_only": planc.plant(
             "acknowledges a write that only the primary has",
@@ -68,7 +68,7 @@ mongodb = planc.service(
     ),
 )
 
-# > client documents over python "planc_libraries.mongodb_clients:Documen...
+# > client documents over python "planc_libraries.mongodb_clients:Documents" on port mongodb {
 documents = planc.client(
     "documents",
     over="python",
@@ -80,11 +80,11 @@ documents = planc.client(
         planc.operation("write", ["k", "v"]),
         planc.operation("cas", ["k", "old", "new"]),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="leader",
 )
 
-# > client sets over python "planc_libraries.mongodb_clients:Sets" on por...
+# > client sets over python "planc_libraries.mongodb_clients:Sets" on port mongodb {
 sets = planc.client(
     "sets",
     over="python",
@@ -95,11 +95,11 @@ sets = planc.client(
         planc.operation("read", ["k"]),
         planc.operation("add", ["k", "element"]),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="leader",
 )
 
-# > client secondary_reads over python "planc_libraries.mongodb_clients:S...
+# > client secondary_reads over python "planc_libraries.mongodb_clients:SecondaryReads" on port mongodb {
 secondary_reads = planc.client(
     "secondary_reads",
     over="python",
@@ -107,11 +107,11 @@ secondary_reads = planc.client(
     python="planc_libraries.mongodb_clients:SecondaryReads",
     port="mongodb",
     operations=[planc.operation("read", ["k"]), planc.operation("write", ["k", "v"])],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="any",
 )
 
-# > client admin over python "planc_libraries.mongodb_clients:Admin" on p...
+# > client admin over python "planc_libraries.mongodb_clients:Admin" on port mongodb {
 admin = planc.client(
     "admin",
     over="python",
@@ -119,7 +119,7 @@ admin = planc.client(
     python="planc_libraries.mongodb_clients:Admin",
     port="mongodb",
     operations=[planc.operation("step_down", [])],
-    timeout=30.0,
+    timeout=planc.quantity("30s"),
     route="leader",
 )
 

@@ -86,7 +86,7 @@ nats = planc.service(
     ready=planc.ready(
         planc.http("GET", "/healthz?js-server-only=true", port="monitor"),
         has=planc.var("json")["status"] == "ok",
-        within=15.0,
+        within=planc.quantity("15s"),
     ),
     status=planc.status(
         planc.http("GET", "/jsz", port="monitor"),
@@ -98,7 +98,7 @@ nats = planc.service(
         )["meta_cluster"]["leader"]
         == planc.var("node")["name"],
     },
-    stop=planc.stop("SIGTERM", kill_after=5.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("5s")),
     plants={
         "lazy_sync": planc.plant(
             "acknowledges unsynced messages and syncs every two minutes",
@@ -111,7 +111,7 @@ nats = planc.service(
     },
 )
 
-# > client stream over python "planc_libraries.nats_clients:Stream" on po...
+# > client stream over python "planc_libraries.nats_clients:Stream" on port client {
 stream = planc.client(
     "stream",
     over="python",
@@ -123,11 +123,11 @@ stream = planc.client(
         planc.operation("add", ["element"]),
         planc.operation("read", []),
     ],
-    timeout=15.0,
+    timeout=planc.quantity("15s"),
     route="any",
 )
 
-# > client memory_stream over python "planc_libraries.nats_clients:Memory...
+# > client memory_stream over python "planc_libraries.nats_clients:MemoryStream" on port client {
 memory_stream = planc.client(
     "memory_stream",
     over="python",
@@ -139,7 +139,7 @@ memory_stream = planc.client(
         planc.operation("add", ["element"]),
         planc.operation("read", []),
     ],
-    timeout=15.0,
+    timeout=planc.quantity("15s"),
     route="any",
 )
 
@@ -151,7 +151,7 @@ nats_nodes = planc.cluster(
         # > wait until call stream.create() on node within 60s
         planc.do_wait_until(
             planc.succeeds(planc.do_call(stream, "create", on=node)),
-            within=60.0,
+            within=planc.quantity("60s"),
         ),
     ),
 )

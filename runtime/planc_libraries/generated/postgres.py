@@ -47,7 +47,7 @@ registers = planc.client(
             ),
         ),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     connect={
         "host": planc.var("node")["ip"],
         "port": planc.var("node")["port"],
@@ -248,11 +248,11 @@ postgres = planc.service(
     ],
     ready=planc.ready(
         planc.python("planc_libraries.postgres_status:ready"),
-        within=60.0,
+        within=planc.quantity("60s"),
     ),
     status=planc.status(planc.python("planc_libraries.postgres_status:status")),
     roles={"leader": planc.var("status")["role"] == "primary"},
-    stop=planc.stop("SIGINT", kill_after=5.0),
+    stop=planc.stop("SIGINT", kill_after=planc.quantity("5s")),
     plants={
         "read_committed": planc.plant(
             "uses read committed, regardless of the configuration",

@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > client queue over python "planc_libraries.rabbitmq_clients:Queue" on ...
+# > client queue over python "planc_libraries.rabbitmq_clients:Queue" on port amqp {
 queue = planc.client(
     "queue",
     over="python",
@@ -20,7 +20,7 @@ queue = planc.client(
         planc.operation("enqueue", ["message"]),
         planc.operation("dequeue", []),
     ],
-    timeout=3.0,
+    timeout=planc.quantity("3s"),
 )
 
 # > service rabbitmq {
@@ -117,12 +117,12 @@ rabbitmq = planc.service(
     ],
     ready=planc.ready(
         planc.python("planc_libraries.rabbitmq_status:ready"),
-        within=180.0,
+        within=planc.quantity("180s"),
     ),
     status=planc.status(planc.python("planc_libraries.rabbitmq_status:status")),
     metrics=planc.metrics(planc.http("GET", "/metrics", port="prometheus")),
     roles={"leader": planc.var("status")["role"] == "leader"},
-    stop=planc.stop("SIGTERM", kill_after=15.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("15s")),
     plants={
         "no_confirms": planc.plant(
             "counts a message as acknowledged as soon as it is sent",

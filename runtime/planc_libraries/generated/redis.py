@@ -63,10 +63,13 @@ redis = planc.service(
         "config": "",
     },
     needs=[planc.binary("redis-server", package="redis-server")],
-    ready=planc.ready(planc.python("planc_libraries.redis_status:ready"), within=30.0),
+    ready=planc.ready(
+        planc.python("planc_libraries.redis_status:ready"),
+        within=planc.quantity("30s"),
+    ),
     status=planc.status(planc.python("planc_libraries.redis_status:server")),
     roles={"leader": planc.var("status")["role"] == "primary"},
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     plants={
         "fsync_every_second": planc.plant(
             "syncs its log once per second, regardless of the configuration",
@@ -138,9 +141,9 @@ sentinel_2b7847 = planc.service(
         "sentinel_config": "",
     },
     needs=[planc.binary("redis-server", package="redis-server")],
-    ready=planc.ready(planc.tcp_open("sentinel"), within=30.0),
+    ready=planc.ready(planc.tcp_open("sentinel"), within=planc.quantity("30s")),
     status=planc.status(planc.python("planc_libraries.redis_status:sentinel")),
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     plants={
         "slow_detection": planc.plant(
             "takes half a minute to declare a silent primary down",
@@ -194,10 +197,13 @@ shard = planc.service(
         "config": "",
     },
     needs=[planc.binary("redis-server", package="redis-server")],
-    ready=planc.ready(planc.python("planc_libraries.redis_status:ready"), within=30.0),
+    ready=planc.ready(
+        planc.python("planc_libraries.redis_status:ready"),
+        within=planc.quantity("30s"),
+    ),
     status=planc.status(planc.python("planc_libraries.redis_status:shard")),
     roles={"leader": planc.var("status")["role"] == "primary"},
-    stop=planc.stop("SIGTERM", kill_after=3.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("3s")),
     after_ready=lambda node: planc.sequence(
         # > python "planc_libraries.redis_cluster:form"(node)
         planc.do_python("planc_libraries.redis_cluster:form", node),
@@ -223,7 +229,7 @@ kv = planc.client(
             planc.redis("SET", planc.var("k"), planc.var("v")),
         ),
     ],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
     route="leader",
     connect={"password": planc.var("node")["password"]},
 )
@@ -247,7 +253,7 @@ sharded_kv = planc.client(
             planc.redis("SET", planc.var("k"), planc.var("v")),
         ),
     ],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
     connect={"password": planc.var("node")["password"]},
 )
 
@@ -275,7 +281,7 @@ sets = planc.client(
     connect={"password": planc.var("node")["password"]},
 )
 
-# > client replicated_sets over python "planc_libraries.redis_clients:Rep...
+# > client replicated_sets over python "planc_libraries.redis_clients:ReplicatedSets" on port redis {
 replicated_sets = planc.client(
     "replicated_sets",
     over="python",
@@ -286,7 +292,7 @@ replicated_sets = planc.client(
         planc.operation("read", ["k"]),
         planc.operation("add", ["k", "element"]),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="any",
 )
 
@@ -299,7 +305,7 @@ sentinel_admin = planc.client(
     operations=[
         planc.operation("failover", [], planc.redis("SENTINEL", "FAILOVER", "store")),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     connect={"password": planc.var("node")["password"]},
 )
 
@@ -315,25 +321,28 @@ sentinel_nodes = planc.cluster(
     planc.nodes(3, redis),
     planc.nodes(3, sentinel_2b7847, name="s"),
     after_ready=lambda node: planc.sequence(
-        # > wait until s1.status.sentinels == 3 and s2.status.sentinels == 3 and ...
+        # > wait until s1.status.sentinels == 3 and s2.status.sentinels == 3 and s3.status.sentinels == 3 within 30s
         planc.do_wait_until(
             planc.both(
                 planc.both(
-                    planc.status_of(
-                        planc.node(planc.cluster("sentinel_nodes"), "s1"),
-                    )["sentinels"]
+                    planc.node(
+                        planc.cluster("sentinel_nodes"),
+                        "s1",
+                    )["status"]["sentinels"]
                     == 3,
-                    planc.status_of(
-                        planc.node(planc.cluster("sentinel_nodes"), "s2"),
-                    )["sentinels"]
+                    planc.node(
+                        planc.cluster("sentinel_nodes"),
+                        "s2",
+                    )["status"]["sentinels"]
                     == 3,
                 ),
-                planc.status_of(
-                    planc.node(planc.cluster("sentinel_nodes"), "s3"),
-                )["sentinels"]
+                planc.node(
+                    planc.cluster("sentinel_nodes"),
+                    "s3",
+                )["status"]["sentinels"]
                 == 3,
             ),
-            within=30.0,
+            within=planc.quantity("30s"),
         ),
     ),
 )

@@ -8,7 +8,7 @@
 
 import planc_runtime.api as planc
 
-# > client mongodb_documents over python "planc_libraries.mongodb_reader:...
+# > client mongodb_documents over python "planc_libraries.mongodb_reader:Reader" {
 mongodb_documents = planc.client(
     "mongodb_documents",
     over="python",
@@ -18,7 +18,7 @@ mongodb_documents = planc.client(
         planc.operation("values", ["query"]),
         planc.operation("has", ["query", "text"]),
     ],
-    timeout=10.0,
+    timeout=planc.quantity("10s"),
 )
 
 # > client redis_keys over python "planc_libraries.redis_reader:Reader" {
@@ -31,5 +31,5 @@ redis_keys = planc.client(
         planc.operation("values", ["query"]),
         planc.operation("has", ["query", "text"]),
     ],
-    timeout=10.0,
+    timeout=planc.quantity("10s"),
 )

@@ -14,6 +14,13 @@ import threading
 from collections.abc import Awaitable, Callable, Iterator
 from types import FrameType
 
+_interrupt = threading.Event()
+
+
+def is_interrupted() -> bool:
+    """Return whether the running loop has had a SIGINT, for code that does not return to it."""
+    return _interrupt.is_set()
+
 
 def run[T](main: Callable[[], Awaitable[T]]) -> T:
     """Run `main` like `asyncio.run`, but without losing interrupts or hanging after them."""
@@ -41,7 +48,7 @@ def _cancelled_by_interrupts[T](main: asyncio.Task[T]) -> Iterator[None]:
     if not is_main_thread or signal.getsignal(signal.SIGINT) is not signal.default_int_handler:
         yield
         return
-    loop, is_interrupted = main.get_loop(), False
+    loop = main.get_loop()
 
     def cancel_all() -> None:
         if not main.done():  # Otherwise the runner is closing, with tasks of its own.
@@ -49,9 +56,8 @@ def _cancelled_by_interrupts[T](main: asyncio.Task[T]) -> Iterator[None]:
                 task.cancel()
 
     def handle(_number: int, frame: FrameType | None) -> None:
-        nonlocal is_interrupted
-        if not is_interrupted:
-            is_interrupted = True
+        if not is_interrupted():
+            _interrupt.set()
             loop.call_soon_threadsafe(main.cancel)
         elif frame and frame.f_globals.get("__package__") == "asyncio":
             loop.call_soon_threadsafe(cancel_all)
@@ -62,11 +68,13 @@ def _cancelled_by_interrupts[T](main: asyncio.Task[T]) -> Iterator[None]:
     try:
         yield
     except asyncio.CancelledError:
-        if not is_interrupted:
+        if not is_interrupted():
             raise
     finally:
         signal.signal(signal.SIGINT, signal.default_int_handler)
-    if is_interrupted:
+        was_interrupted = is_interrupted()
+        _interrupt.clear()
+    if was_interrupted:
         raise KeyboardInterrupt
 
 

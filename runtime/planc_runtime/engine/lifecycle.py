@@ -11,6 +11,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from planc_host.held_stops import holding_stops
+from planc_runtime.backend_support.interruptible_loop import is_interrupted
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.explain.idle_clusters import describe_idle_clusters
@@ -53,7 +54,7 @@ from planc_runtime.interfaces.external_nodes import HandsBack
 from planc_runtime.interfaces.targets import ManagesPods
 from planc_runtime.plan.scenario import bound
 from planc_runtime.plan.statements.variables import begin_case
-from planc_runtime.plan.values import patterns
+from planc_runtime.plan.values import evaluation_meter, patterns
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioVerdict
@@ -101,7 +102,8 @@ class Lifecycle:
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
         now = asyncio.get_running_loop().time
-        with patterns.limited(partial(self.time_limit.left_for_patterns, now)):
+        remaining = partial(self.time_limit.left_for_patterns, now)
+        with patterns.limited(remaining), evaluation_meter.limited(remaining, is_interrupted):
             await self._run(parameters)
 
     async def _run(self, parameters: Mapping[str, Any]) -> None:

@@ -61,7 +61,6 @@ lazy from planc_runtime.engine.monitor.condition_observation_coverage import (
     visible_times,
 )
 lazy from planc_runtime.engine.monitor.role_readings import describe_roles
-lazy from planc_runtime.plan.expressions.call_results import per_node
 lazy from planc_runtime.plan.expressions.empty_lists import checked_nothing, has_quantifier
 lazy from planc_runtime.plan.statements.load_conditions import reads_only_requests
 
@@ -284,7 +283,7 @@ class Conditions:
 
     async def look(self, condition: Any) -> Looked:
         """Evaluate a condition now, on each node that its calls name."""
-        found = await self.sample_now(per_node(condition))
+        found = await self.sample_now(condition)
         self._require_items(condition, found)
         return self._with_roles(
             Looked(look_of(found), wanted=describe(condition)), condition, found

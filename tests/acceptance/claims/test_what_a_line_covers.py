@@ -171,7 +171,7 @@ def test_each_scenario_has_the_verdict_of_its_text(project: Path, table: dict[st
 
 def test_a_pass_names_the_node_that_it_leaves_out(project: Path) -> None:
     [summary] = ran(project, plan_of(f"when n2.running {{ crash n2 }}; {LOWEST}"))
-    assert "status(nodes(c)) lacks n2, which is down" in summary.expectations[0].measured
+    assert "nodes(c).status lacks n2, which is down" in summary.expectations[0].measured
 
 
 @pytest.mark.parametrize("check", [LOWEST, "eventually within 1s same(nodes(c).status.count)"])

@@ -49,7 +49,10 @@ FORMS = {
         (<bool> and <bool>); (<bool> or <bool> and not <bool>); (<int> in (1, 2)); bool(<ints>)
         all(<bool+i> for i in <ints>); any(<bool+i> for i in <ints> if <bool+i>); (<text>).isdigit()
         any(<bool+t+i> for t, i in <pairs>); (<text>).startswith(<text>); ((<int>) / 4 > 0.5)
-        (<text>).endswith(("c", "2"))
+        (<text>).endswith(("c", "2")); (set(<ints>) == set(<ints>)); (set(<ints>) <= { <int>, 1 })
+        (<int> in { <int+i> for i in <ints> }); (set(<ints>) > set(<ints>))
+        set(<ints>).isdisjoint(<ints>); set(<texts>).issubset(<texts>)
+        ((<record>).keys() == (<record>).keys()); ((<record>).items() != (<record>).items())
         """,
     "ints": """
         <ints> + <ints>; (<ints>) * 2; (<ints>)[<int>:<int>]; (<ints>)[:<int>]; (<ints>)[::<int>]
@@ -58,6 +61,8 @@ FORMS = {
         [<int+i> for i in <ints>]; [<int+i> for i in <ints> if <bool+i> if <bool+i>]
         [<int+i+j> for i in <ints> for j in <ints+i>]; [<int+i+j> for i, j in zip(<ints>, <ints>)]
         [<int+j+i> for j, (t, i) in enumerate(<pairs>, start = <int>)]
+        sorted(set(<ints>) - { <int> }); sorted(set(<ints>).union(<ints>))
+        sorted(set(<ints>).intersection(<ints>)); sorted(set(<ints>).symmetric_difference(<ints>))
         """,
     "texts": """
         (<text>).split(); (<text>).split(<text>); (<text>).rsplit("-", maxsplit = 1); list(<text>)
@@ -70,7 +75,7 @@ FORMS = {
         """,
     "record": """
         { t: <int+t> for t in <texts> }; { t.upper(): i for t, i in <pairs> if <bool+i> }
-        dict(<pairs>)
+        dict(<pairs>); { **(<record>), "a": <int> }; { "b": <int>, **(<record>), **(<record>) }
         """,
 }
 """The forms by the type of their result. `<int+i>` is a number that may use the loop's name `i`."""

@@ -33,6 +33,8 @@ scenario "case" {{
         'http GET "{url(job.worker)}/total"',
         "call api.total() on job.worker",
         "let victim = node(job.worker)",
+        "call api.total() on (nodes(store) if job.id == 7 else n1)",
+        'http GET "/total" on (nodes(store) if job.id == 7 else store)',
         "over 1s { always node(job.worker).running }",
     ],
 )

@@ -8,6 +8,7 @@ from dataclasses import replace
 from planc import model as m
 from planc.analysis.calls.form_resolver import with_form, with_query
 from planc.analysis.calls.parameter_defaults import call_arguments
+from planc.analysis.calls.request_targets import check_one_or_each
 from planc.analysis.expressions.constant_folding import known, value_of
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.expressions.member_access_resolver import HTTP_STATUS
@@ -154,6 +155,8 @@ class CallResolver:
             message = "only a flow can call an operation `as setup`"
             self.problems.report("bad-flow", node.span, message, help="remove `as setup`")
         on = self.resolver.functions.nodes(node.on, scope) if node.on else None
+        if node.on and on:
+            check_one_or_each(self.resolver, node.on, on)
         reference = self.resolver.names.declared(node.client, scope, "client")
         client = self.resolver.names.model(reference.key) if reference else None
         operation = client.operation(node.operation.id) if isinstance(client, m.Client) else None

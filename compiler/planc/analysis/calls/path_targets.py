@@ -4,9 +4,11 @@ It is the call of `url` that a user would write, so the usual resolvers analyse 
 """
 
 from planc import model as m
+from planc.analysis.calls.request_targets import check_one_or_each
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.names.implied_declarations import HTTP_PORT, clusters_for_paths
 from planc.analysis.names.scope import Scope
+from planc.model.expressions import ON_CLUSTER, ON_NODES
 from planc.syntax import nodes as n
 from planc_vocabulary.phrases import backquoted, join_words
 
@@ -24,6 +26,7 @@ def address_for(
         resolver.problems.report("which-target", target.span, message, help=help)
         return None
     resolved = resolver.analyse(target, scope)
+    check_one_or_each(resolver, target, resolved)
     services = resolver.names.services(resolved)
     ports = list(dict.fromkeys(port for each in services for port in each.port_names()))
     port = node.port or (n.Name(node.span, HTTP_PORT) if HTTP_PORT in ports else None)
@@ -34,7 +37,9 @@ def address_for(
         return None
     if resolved.type == "cluster":
         target = _one_node_of(target)
-    return resolver.analyse(_call("url", target, *([port] if port else [])), scope)
+    url = resolver.analyse(_call("url", target, *([port] if port else [])), scope)
+    written = ON_CLUSTER if resolved.type == "cluster" else ON_NODES
+    return url.changed(written=written) if isinstance(url, m.Apply) else url
 
 
 def _default_target(resolver: ExpressionResolver, node: n.HttpCall, scope: Scope) -> n.Expr | None:

@@ -36,7 +36,7 @@ _REQUIRED_ROLES = {
     "followers": ("follower", "leader"),
 }
 _FUNCTIONS_ALLOWING_BY = ("leaders", "followers", "leader")
-_KEEPING_NODES = ("first", "last", "sorted", "distinct", "reversed")
+_KEEPING_NODES = ("first", "last", "sorted", "distinct", "reversed", "set")
 _FUNCTIONS_WITH_PORT = ("endpoint", "url")
 _OF_RANGES = ("count", "len", "min", "max", "list")
 _OF_ANY_ITEMS = ("sorted", "reversed", "enumerate", "zip")
@@ -111,7 +111,12 @@ class FunctionResolver:
 
     def check_counted(self, counted: m.Expression) -> None:
         """Refuse `count(x > 1 for x in xs)`, which reads as the number of true conditions."""
-        if isinstance(counted, m.Comprehension) and counted.item.type == "bool":
+        source = self.resolver.names.value_of(counted)
+        if (
+            isinstance(source, m.Comprehension)
+            and source.item.type == "bool"
+            and source.type == "list"
+        ):
             self.problems.report(
                 "wrong-type",
                 counted.span,
@@ -275,7 +280,7 @@ class FunctionResolver:
             return kinds.pop() if len(kinds) == 1 else "any"
         if word.name in ("abs", "round") and arguments[0].type in COMPUTABLE:
             return arguments[0].type
-        if word.name in _KEEPING_NODES and arguments[0].type in NODE_TYPES:
+        if word.name in _KEEPING_NODES and arguments and arguments[0].type in NODE_TYPES:
             return "nodes"
         if is_per_node(word.name):
             return observed_type(self.resolver.names, arguments[0], word.returns)

@@ -210,6 +210,12 @@ class ExpressionChecks(ABC):
                 pending += known.items
             elif isinstance(known, m.RecordOf):
                 pending += [each for _, each in known.fields]
+            elif isinstance(known, m.Apply) and known.function == "merged":
+                pending += known.arguments
+            elif isinstance(known, m.Apply) and known.function == "set_of":
+                message = "this is a set, which cannot be sent as JSON"
+                help = "write a record as `{ name: name }`, or a list as `[name]`"
+                self.problems.report("wrong-type", part.span, message, help=help)
             elif known.type in ("nodes", "cluster") or _is_range(known, scope):
                 message = "nodes and ranges cannot be sent as JSON"
                 help = "send a field such as `n1.name`, or a list of numbers"

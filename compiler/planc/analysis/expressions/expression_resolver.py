@@ -1,5 +1,7 @@
 """Resolver and type checker for expressions."""
 
+import re
+
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expressions import (
@@ -10,7 +12,7 @@ from planc.analysis.expressions import (
 from planc.analysis.expressions.builtin_function_resolver import FunctionResolver
 from planc.analysis.expressions.node_types import NODE_TYPES, list_type
 from planc.analysis.expressions.resolver_base import ResolverBase
-from planc.analysis.expressions.type_compatibility import describe_type, fits
+from planc.analysis.expressions.type_compatibility import COMPUTABLE, describe_type, fits
 from planc.analysis.loading.python_module_checks import PythonModules
 from planc.analysis.names.hidden_field_checks import check_hidden_field
 from planc.analysis.names.scope import Local, Scope
@@ -82,6 +84,17 @@ class ExpressionResolver(ResolverBase):
                 return m.ListOf(span=span, type=list_type(resolved), items=resolved)
             case n.Record(fields=fields):
                 return self.record(span, fields, scope)
+            case n.MergedRecord(parts=parts):
+                records = tuple(self.typed(e, scope, "record", "what follows `**`") for e in parts)
+                return m.Apply(span=span, type="record", function="merged", arguments=records)
+            case n.SetLiteral(members=members):
+                listed = self.analyse(members, scope)
+                kind = "nodes" if listed.type == "nodes" else "any"
+                return m.Apply(span=span, type=kind, function="set_of", arguments=(listed,))
+            case n.Formatted():
+                return self.formatted(node, scope)
+            case n.PartOf(whole=whole, position=position):
+                return self.names.part(whole, position, span, scope)
             case n.Range(low=low, high=high):
                 return self.interval(span, low, high, scope)
             case n.Spread(center=center, spread=spread):
@@ -175,6 +188,18 @@ class ExpressionResolver(ResolverBase):
             )
         return found
 
+    def formatted(self, node: n.Formatted, scope: Scope) -> m.Expression:
+        value = self.analyse(node.value, scope)
+        samples = {"text": ("",), "any": ("", 0, 0.0), **dict.fromkeys(COMPUTABLE, (0, 0.0))}
+        if not any(_accepts(each, node.specification) for each in samples.get(value.type, ())):
+            message = f"`:{node.specification}` cannot format {describe_type(value.type)}"
+            help = "write Python's format of a number or a string, as in `{i:03}` or `{name:>8}`"
+            self.problems.report("wrong-type", node.span, message, help=help)
+        specification = m.Constant(span=node.span, type="text", value=node.specification)
+        return m.Apply(
+            span=node.span, type="text", function="formatted", arguments=(value, specification)
+        )
+
     def peers(
         self,
         node: n.PeersText,
@@ -262,6 +287,13 @@ class ExpressionResolver(ResolverBase):
             self.mismatch(
                 spread, resolved_spread.type, resolved_center.type, "the amount after `+/-`"
             )
+        elif resolved_spread.type == "percent" and resolved_center.type == "any":
+            self.problems.report(
+                "two-readings",
+                spread.span,
+                "this percentage could be a share of the value before `+/-`, or a plain number",
+                help="for a share, write `x within 10% of y` or `y +/- 10% * y`; otherwise `0.1`",
+            )
         width, value = (
             constant_folding.number_of(resolved_spread),
             constant_folding.number_of(resolved_center),
@@ -275,3 +307,12 @@ class ExpressionResolver(ResolverBase):
         return m.Spread(
             span=span, type=resolved_center.type, center=resolved_center, spread=resolved_spread
         )
+
+
+def _accepts(sample: object, specification: str) -> bool:
+    """Return whether a format fits a type. Its width is left out, which would take memory here."""
+    try:
+        format(sample, re.sub(r"[1-9]\d*", "1", specification))
+    except ValueError:
+        return False
+    return True

@@ -33,6 +33,9 @@ def _written(names: NameResolver, value: m.Expression) -> m.Expression:
             record = _written(names, owner)
             if isinstance(record, m.RecordOf) and field in (fields := record.named_fields()):
                 return _written(names, fields[field])
+        case m.Unpacked(value=whole, position=position, count=count):
+            if isinstance(parts := _written(names, whole), m.ListOf) and len(parts.items) == count:
+                return _written(names, parts.items[position])
         case m.Conditional(condition=condition) if constant_folding.known(condition):
             holds = constant_folding.value_of(condition)
             return _written(names, value.then if holds else value.otherwise)

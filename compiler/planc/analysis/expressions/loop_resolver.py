@@ -90,6 +90,21 @@ def check_unpacking(resolver: ResolverBase, name: n.Name, values: m.Expression) 
     resolver.problems.report("wrong-type", values.span, message, help=help)
 
 
+def check_parts(resolver: ResolverBase, name: n.Name, value: m.Expression) -> None:
+    """Report several names after `let` if the text shows that the value has other parts."""
+    if not isinstance(name, n.Unpacking):
+        return
+    source, wanted = resolver.names.value_of(value), len(name.parts)
+    if isinstance(source, m.ListOf) and source.type == "list" and len(source.items) != wanted:
+        problem = f"has {len(source.items)}"
+    elif not fits(value.type, "list") and not isinstance(source, m.Interval):
+        problem = f"is {describe_type(value.type)}"
+    else:
+        return
+    message = f"`{name.id}` needs a list of {wanted} items, but this {problem}"
+    resolver.problems.report("wrong-type", value.span, message, help="write one name for each item")
+
+
 def comprehension(
     resolver: ResolverBase, node: n.Comprehension, scope: Scope, *, of_conditions: bool = False
 ) -> m.Comprehension:

@@ -18,9 +18,10 @@ def measure(resolver: ResolverBase, node: n.Measure, scope: Scope) -> m.Measure:
     if node.stat and is_percentile and not PERCENTILE.fullmatch(node.stat):
         message, help = f"`{node.stat}` is not a percentile", "write p50, p99 or p99.9, up to p100"
         report("unknown-percentile", node.span, message, help=help)
-    if node.of is not None and not row.per_operation:
+    if (node.of or node.operation) and not row.per_operation:
         message = f"{node.name} is not measured per operation"
-        report("measure-of-operation", node.span, message, help=f"remove `of {node.of}`")
+        help = f"remove `of {node.of or '...'}`"
+        report("measure-of-operation", node.span, message, help=help)
     is_watched = any(each.is_watched for each in scope.chain())
     if is_watched and node.window is None and node.name not in LIVE_MEASURES:
         message = f"{node.name} has no value over a few seconds, so watching it needs a window"
@@ -31,12 +32,14 @@ def measure(resolver: ResolverBase, node: n.Measure, scope: Scope) -> m.Measure:
         report("not-constant", node.span, message, help="take it there with `let`")
     workload, nodes = _coverage(resolver, node, scope)
     target, labels = node.target, node.labels
+    operation = _operation(resolver, node, scope)
     return m.Measure(
         span=node.span,
         type=row.type,
         name=node.name,
         stat=node.stat,
-        of=node.of,
+        of=operation if isinstance(operation, str) else None,
+        operation=None if isinstance(operation, str) else operation,
         workload=workload,
         target=resolver.typed(target, scope, "nodes", "the target of a measure")
         if target
@@ -47,6 +50,38 @@ def measure(resolver: ResolverBase, node: n.Measure, scope: Scope) -> m.Measure:
         nodes=nodes,
         is_watched=is_watched,
     )
+
+
+def _operation(resolver: ResolverBase, node: n.Measure, scope: Scope) -> m.Expression | str | None:
+    """Return what follows `of`: the name of an operation, or an expression that gives one."""
+    written = node.operation
+    if node.of is not None:
+        if (kind := _type_of_value(resolver, node.of, scope)) not in ("text", "any"):
+            return node.of
+        written = n.Name(node.span, node.of)
+        if _is_operation(resolver, node.of):
+            if kind == "text":
+                message = f"`{node.of}` is an operation, and also a name for a string"
+                help = f'write `of "{node.of}"` for the operation, or rename the string'
+                resolver.problems.report("two-readings", node.span, message, help=help)
+            return node.of
+    if written is None:
+        return None
+    found = resolver.text(written, scope, "the name of an operation")
+    return found.value if isinstance(found, m.Constant) and isinstance(found.value, str) else found
+
+
+def _type_of_value(resolver: ResolverBase, name: str, scope: Scope) -> str | None:
+    if local := scope.find(name):
+        return local.type
+    symbol = scope.file.find(name)
+    is_let = symbol is not None and symbol.kind == "let"
+    return resolver.names.reference(symbol, symbol.span).type if symbol and is_let else None
+
+
+def _is_operation(resolver: ResolverBase, name: str) -> bool:
+    clients = (e.node for e in resolver.names.registry.values() if isinstance(e.node, n.Client))
+    return any(isinstance(e, n.Operation) and e.name.id == name for c in clients for e in c.body)
 
 
 def _coverage(

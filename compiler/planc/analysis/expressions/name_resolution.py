@@ -53,14 +53,8 @@ class NameResolver:
     def name(self, node: n.Name, scope: Scope) -> m.Expression:
         local = scope.find(node.id)
         if local is not None and (whole := local.part_of):
-            return m.Unpacked(
-                span=node.span,
-                type=local.type,
-                value=self.name(n.Name(node.span, whole.id), scope),
-                position=max(at for at, each in enumerate(whole.parts) if each.id == node.id),
-                count=len(whole.parts),
-                written=node.id,
-            )
+            position = max(at for at, each in enumerate(whole.parts) if each.id == node.id)
+            return self.part(whole, position, node.span, scope)
         if local is not None and local.field_of:
             return m.Member(
                 span=node.span,
@@ -92,6 +86,24 @@ class NameResolver:
             return self.node(node, owners, scope)
         self.unknown_name(node, scope)
         return self.resolver.placeholder(node.span)
+
+    def part(self, whole: n.Unpacking, position: int, span: Span, scope: Scope) -> m.Expression:
+        """Resolve one of several names. It has the type of its item if the list is written out."""
+        value = self.name(n.Name(span, whole.id), scope)
+        source = self.value_of(value)
+        is_written = isinstance(source, m.ListOf) and len(source.items) == len(whole.parts)
+        kind = "nodes" if source.type in ("nodes", "cluster") else "any"
+        if isinstance(source, m.ListOf) and is_written and kind == "any":
+            item = source.items[position]
+            kind = "any" if isinstance(item, m.Interval | m.Spread) else item.type
+        return m.Unpacked(
+            span=span,
+            type=kind,
+            value=value,
+            position=position,
+            count=len(whole.parts),
+            written=whole.parts[position].id,
+        )
 
     def unknown_name(self, node: n.Name, scope: Scope, what: str = "name") -> None:
         if scope.is_incomplete() or scope.file.incomplete or self.problems.is_full(node.span.path):

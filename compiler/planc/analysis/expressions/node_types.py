@@ -89,6 +89,8 @@ def is_one_node(names: NameResolver, target: m.Expression) -> bool:
     match found := names.value_of(target):
         case m.NodeReference() | m.Element(type="nodes") | m.Member(type="nodes"):
             return True
+        case m.Unpacked(value=whole):
+            return whole.type in NODE_TYPES
         case m.Apply(function="any_of", arguments=(count, _)):
             return count.type == "number" and constant_folding.number_of(count) == 1
         case m.Apply(function=function):

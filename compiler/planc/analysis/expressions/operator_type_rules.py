@@ -18,6 +18,7 @@ from planc.analysis.names.scope import Scope
 from planc.diagnostics import Edit
 from planc.model.changes import is_repeatable
 from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 lazy from planc.analysis.expressions.comparison_type_checks import comparable
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
@@ -85,7 +86,58 @@ def binary(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression
         resolver.problems.report("unknown-name", node.right.span, message, help=help)
         return resolver.placeholder(node.span)
     left, right = _operand(resolver, node.left, scope), _operand(resolver, node.right, scope)
+    if node.op in ARITHMETIC and (measure := _continued_window(resolver, node, left, right)):
+        return measure
     return _applied(resolver, node, left, right, scope)
+
+
+def _continued_window(
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
+) -> m.Expression | None:
+    """Resolve an operator after the last moment of a window, if it can apply to that moment.
+
+    It does if it cannot apply to the measure. If it can apply to both, the line is refused.
+    """
+    written = _last_moment(node)
+    measures = [each for each in m.walk(left) if isinstance(each, m.Measure)]
+    owner = next((e for e in measures if e.span.end == node.left.span.end), None)
+    if written is None or owner is None or owner.window is None:
+        return None
+    side = "since" if owner.window.until is None and owner.window.end is None else "until"
+    moment = getattr(owner.window, side)
+    is_of_measures = any(isinstance(each, m.Measure) for each in m.walk(right))
+    if not isinstance(moment, m.TypedExpression) or is_of_measures:
+        return None
+    if _result_type(node.op, "duration", right.type) not in ("duration", "any"):
+        return None
+    span = written.span.to(node.span)
+    if owner is left and _result_type(node.op, owner.type, right.type) is None:
+        longer = _fold_constants(resolver, with_fields(node, span=span), "duration", moment, right)
+        window = owner.window.changed(span=owner.window.span.to(span), **{side: longer})
+        return owner.changed(span=node.span, window=window)
+    resolver.problems.report(
+        "two-readings",
+        span,
+        f"`{node.op}` could apply to the moment of the window, or to the measure",
+        help="put the moment in parentheses, as in `after (length - 1s)`, or else the measure "
+        "with its window",
+    )
+    return resolver.placeholder(node.span)
+
+
+def _last_moment(node: n.Binary) -> n.Node | None:
+    """Return the moment of a window that an operator follows, with no parenthesis between them."""
+    if node.left.span.start != node.span.start:
+        return None
+    last = node.left
+    while isinstance(last, n.Binary | n.Unary):
+        inner = last.right if isinstance(last, n.Binary) else last.operand
+        if inner.span.end != last.span.end:
+            return None
+        last = inner
+    window = last.window if isinstance(last, n.Measure) else None
+    moment = window and (window.start if window.end is None else window.end)
+    return moment if isinstance(moment, n.Node) else None
 
 
 def chain(resolver: ResolverBase, node: n.Chain, scope: Scope) -> m.Expression:
@@ -156,7 +208,7 @@ def _logic(
         tests = tuple(condition(resolver, side, scope, what) for side in sides)
         return m.Operator(span=node.span, type="bool", op=node.op, operands=tests)
     value, default = (resolver.analyse(side, scope) for side in sides)
-    if "bool" not in (value.type, default.type):
+    if "bool" not in (value.type, default.type) or (value.type == "any" and not is_condition):
         kind = value.type if value.type == default.type else "any"
         return m.Operator(span=node.span, type=kind, op="or_else", operands=(value, default))
     # In `x == "a" or "b"`, the literal is a mistake for a second comparison.

@@ -56,7 +56,7 @@ class Local:
     field_of: str = ""
     """The name of the record of which it is a field, as `code` is after `has` in a flow."""
     part_of: n.Unpacking | None = None
-    """The names after `for` among which it is one."""
+    """The names after `for` or `let` among which it is one."""
     request_of: m.Reference | None = None
     """The mock or the workload, if it is the name of a loop over its requests."""
 

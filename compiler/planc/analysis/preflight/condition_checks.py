@@ -121,6 +121,8 @@ class _Traversal:
                         added[name] = common_kind(kinds.of(cell, names) for cell in cells)
             case m.For(name=name, values=values, generated=generated), "body":
                 added = {name: Kind.UNKNOWN if generated else kinds.of_items(values, names)}
+            case m.Comprehension(), _:
+                added = dict(kinds.in_rounds(part, names))
             case m.CallOutcome(call=call, has=has), "has":
                 fields = {**RESPONSE_FIELDS, "value": self._of_result(call)}
                 added = {word: fields.get(word, Kind.UNKNOWN) for word in _words(has)}
@@ -144,14 +146,19 @@ class _Traversal:
             case m.Bind(name=name) if part.is_mutable or part.is_update:
                 names[name] = Kind.UNKNOWN
             case m.Bind(name=name, value=value, call=call):
-                names[name] = self._kinds.of(value, names) if value else self._of_result(call)
+                if value is not None:
+                    names[name] = self._kinds.of(value, names)
+                elif isinstance(call, m.FlowCall):
+                    names[name] = self._of_result(call)
+                else:
+                    names[name] = self._kinds.of_result(call, names)
             case m.Together(body=body):
                 for each in body:
                     self._define(each, names)
 
     def _of_result(self, call: m.Call | None) -> Kind:
         if not isinstance(call, m.FlowCall):
-            return self._kinds.of_result(call)
+            return self._kinds.of_one_result(call)
         assert isinstance(self._root, m.Client)
         return self._kinds.of_operation(self._root.operation(call.operation))
 

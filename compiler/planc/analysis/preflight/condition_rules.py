@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from planc import model as m
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.node_types import PER_NODE_HELP
-from planc.analysis.expressions.operator_type_rules import COMPARISONS
+from planc.analysis.expressions.operator_type_rules import AFFIXES, COMPARISONS
 from planc.analysis.expressions.type_compatibility import QUANTITIES
 from planc.analysis.preflight.value_kinds import NODE_SETS, REPORTED, Kind
 from planc.diagnostics import Severity
@@ -18,8 +18,10 @@ from planc.source.span import Span
 from planc.vocabulary import FUNCTIONS
 
 KindOf = Callable[[m.Expression], Kind]
-_NUMBERS = (Kind.NUMBER, Kind.QUANTITY)
-_LISTS = (Kind.LIST, Kind.PER_NODE, *NODE_SETS)
+_NUMBERS = (Kind.NUMBER, Kind.QUANTITY, Kind.SHARE)
+_OF_NODES = (Kind.PER_NODE, Kind.RESPONSES)
+_PLAIN_LISTS = (Kind.LIST, Kind.REQUESTS, Kind.QUANTITIES, *_OF_NODES)
+_LISTS = (*_PLAIN_LISTS, *NODE_SETS)
 _FAMILIES = (
     _NUMBERS, _LISTS, (Kind.TEXT, Kind.OUTCOME), (Kind.BOOL,), (Kind.RECORD,), (Kind.RANGE,),
 )  # fmt: skip
@@ -48,6 +50,10 @@ def comparison_problems(operator: m.Operator, kind_of: KindOf) -> Iterator[Probl
         yield from _decided_count(operator)
         for subject, other in ((left, right), (right, left)):
             yield from _doubtful_operand(subject, other, kind_of)
+    elif _searches_responses(operator, kind_of):
+        message = "this could search the list with a result for each node, or each of those results"
+        help = "write `all(...)` or `any(...)` around a condition on one result"
+        yield Problem("two-readings", operator.span, message, help)
     elif operator.op in ("in", "contains"):
         part, whole = operator.operands if operator.op == "in" else operator.operands[::-1]
         yield from _futile_search(operator.span, kind_of(part), kind_of(whole))
@@ -56,6 +62,14 @@ def comparison_problems(operator: m.Operator, kind_of: KindOf) -> Iterator[Probl
                 yield from _doubtful_operand(part, item, kind_of)
         if kind_of(whole) is Kind.RANGE:
             yield from _doubtful_operand(part, whole, kind_of)
+            yield from _doubtful_operand(whole, part, kind_of)
+
+
+def _searches_responses(operator: m.Operator, kind_of: KindOf) -> bool:
+    if operator.op not in ("in", "contains", "matches", *AFFIXES):
+        return False
+    whole, part = operator.operands[::-1] if operator.op == "in" else operator.operands
+    return kind_of(whole) is Kind.RESPONSES and kind_of(part) not in _NUMBERS
 
 
 def _compares_range_with_list(operator: m.Operator, kind_of: KindOf) -> bool:
@@ -64,7 +78,7 @@ def _compares_range_with_list(operator: m.Operator, kind_of: KindOf) -> bool:
         kind_of(numbers) is Kind.RANGE
         and numbers.type in ("number", "any")
         and not isinstance(numbers, m.Spread)
-        and kind_of(other) in (Kind.LIST, Kind.PER_NODE, Kind.UNKNOWN, *REPORTED)
+        and kind_of(other) in (*_PLAIN_LISTS, Kind.UNKNOWN, *REPORTED)
         for numbers, other in (operator.operands, operator.operands[::-1])
     )
 
@@ -76,7 +90,7 @@ def unlike_kinds(span: Span, left: Kind, right: Kind) -> Iterator[Problem]:
         help = "write `x in 1..5` or `not (x in 1..5)`, or compare with each end"
     elif sum(not kinds.isdisjoint(family) for family in _FAMILIES) > 1:
         message = f"{left.value} cannot be compared with {right.value}"
-        help = PER_NODE_HELP if Kind.PER_NODE in kinds else "convert one side, as with `int(x)`"
+        help = PER_NODE_HELP if kinds & {*_OF_NODES} else "convert one side, as with `int(x)`"
     else:
         return
     yield Problem("not-comparable", span, message, help)
@@ -101,22 +115,32 @@ def _doubtful_operand(
     subject: m.Expression, other: m.Expression, kind_of: KindOf
 ) -> Iterator[Problem]:
     kind = kind_of(subject)
-    has_unit = other.type in QUANTITIES or kind_of(other) is Kind.QUANTITY
-    if kind in REPORTED and has_unit and constant_folding.number_of(other) != 0:
+    is_share = other.type == "percent" or kind_of(other) is Kind.SHARE
+    has_unit = not is_share and (other.type in QUANTITIES or kind_of(other) is Kind.QUANTITY)
+    # 0 is the same in every unit.
+    is_zero = 0 in map(constant_folding.number_of, (subject, other))
+    if kind in REPORTED and (has_unit or is_share) and not is_zero:
         yield Problem(
             "unstated-unit",
             subject.span,
             f"{kind.value} has no unit, but it is compared with a quantity",
-            "multiply it by its unit, as in `took * 1ms > 2s` or `share * 1% >= 99%`; "
-            "otherwise `2s` stands for 2, and `99%` for 0.99",
-            Severity.WARNING,
+            "multiply it by its unit, as in `took * 1ms > 2s` or `share * 1% >= 99%`",
+            # A percentage is a number, so a system may well report 0.99.
+            Severity.WARNING if is_share else Severity.ERROR,
         )
+    is_bare = kind is Kind.NUMBER or (kind is Kind.RANGE and subject.type == "number")
+    if is_bare and has_unit and not is_zero:
+        message = "a quantity is compared with a number that has no unit"
+        yield Problem("missing-unit", subject.span, message, "add its unit, as in `200ms`")
     if not constant_folding.known(other):
         return
     value = constant_folding.value_of(other)
     if kind is Kind.OUTCOME and isinstance(value, str) and value not in _OUTCOMES:
         help = 'an outcome is "ok", "fail" or "unknown"'
         yield Problem("impossible-value", other.span, "no call has this outcome", help)
+    if value is None and kind is Kind.RESPONSES:
+        message, help = f"{kind.value} is never none", "write `all(...)` around the comparison"
+        yield Problem("impossible-value", other.span, message, help)
     if value is None and isinstance(subject, m.Apply) and subject.function in _NEVER_NONE:
         message = f"`{subject.function}` never returns none"
         help = "compare its argument with `none`, or a count with 0"
@@ -143,7 +167,7 @@ def template_problems(template: m.Template, kind_of: KindOf) -> Iterator[Problem
 def truth_problems(condition: m.Expression, kind: Kind, *, is_negated: bool) -> Iterator[Problem]:
     """Check a value that a claim uses as a condition."""
     span = condition.span
-    if kind in (Kind.LIST, Kind.PER_NODE, Kind.RANGE):
+    if kind in (*_PLAIN_LISTS, Kind.RANGE):
         message = f"a condition must be true or false, but this is {kind.value}"
         help = "write `all(...)` or `any(...)` around it, or compare its `count(...)`"
         yield Problem("not-a-condition", span, message, help)
@@ -152,7 +176,7 @@ def truth_problems(condition: m.Expression, kind: Kind, *, is_negated: bool) -> 
         help = "compare a field with the value that you expect, as in `reply.code == 200`"
         yield Problem("untyped-condition", span, message, help)
     elif kind is Kind.RESPONSE_VALUE and not is_negated:
-        message = 'this may have any type, and even the string "false" counts as true'
+        message = "this may have any type, and the check fails unless it is true or false"
         help = "add `== true`, or `!= none` if the value only has to be there"
         yield Problem("untyped-condition", span, message, help, Severity.WARNING)
 

@@ -1,6 +1,6 @@
 """Diagnostics for conditions that need the status of a node that the plan has taken down.
 
-`max(nodes(store).status.term)` covers only the running nodes, but its text claims more. A check is
+`max(nodes(store).status.term)` has no value while one of those nodes is down. A check is
 refused if the node is down in every run. Where that depends on the run, it gets a warning.
 """
 

@@ -97,6 +97,9 @@ class Evaluator:
                 return item_of(
                     self.findings, self.value(owner, names), self.value(index, names), index.span
                 )
+            case m.Unpacked(value=whole, position=position, count=count):
+                parts = self.value(whole, names)
+                return parts[position] if type(parts) is tuple and len(parts) == count else UNKNOWN
             case m.ListOf(items=items):
                 return flat(tuple(self.value(item, names) for item in items))
             case m.RecordOf(fields=fields):

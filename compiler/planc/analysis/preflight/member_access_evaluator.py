@@ -23,7 +23,7 @@ def node_named(findings: Findings, cluster: Value, name: str, span: Span) -> Val
 
 def field_of(findings: Findings, owner: Value, field: str, span: Span) -> Value:
     if isinstance(owner, Record):
-        if field not in owner.fields and field.lower() not in owner.fields:
+        if field not in owner.fields:
             message = f"the record has no field `{field}`"
             findings.unknown("unknown-field", span, message, field, owner.fields)
         return owner.fields.get(field, UNKNOWN)

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 
 from planc import model as m
+from planc.analysis.calls.request_targets import TO_EACH_NODE
 from planc.analysis.expressions.member_access_resolver import NODE_FIELDS
 from planc.analysis.expressions.node_types import is_per_node
 from planc.analysis.expressions.type_compatibility import QUANTITIES
@@ -29,6 +30,11 @@ class Kind(Enum):
     NODES = "nodes"
     SEVERAL_NODES = "several nodes"
     PER_NODE = "a list with a value for each node"
+    RESPONSES = "a list with a result for each node"
+    REQUEST = "a request"
+    REQUESTS = "a list of requests"
+    QUANTITIES = "a list of quantities"
+    SHARE = "a percentage"
     RESPONSE = "a response"
     OUTCOME = "an outcome"
     RESPONSE_VALUE = "a value from a response"
@@ -45,6 +51,7 @@ RESPONSE_FIELDS: Kinds = {
 }
 _OF_TYPES: Kinds = {
     **dict.fromkeys(QUANTITIES, Kind.QUANTITY),
+    "percent": Kind.SHARE,
     "bool": Kind.BOOL,
     "number": Kind.NUMBER,
     "text": Kind.TEXT,
@@ -52,6 +59,7 @@ _OF_TYPES: Kinds = {
     "record": Kind.RECORD,
     "nodes": Kind.NODES,
 }
+_LISTS_OF = {Kind.REQUEST: Kind.REQUESTS, Kind.QUANTITY: Kind.QUANTITIES}
 _KEEP_THE_UNIT = ("sum", "min", "max", "first", "last", "abs", "round")
 
 
@@ -71,8 +79,18 @@ class KindInference:
                 return Kind.RANGE
             case m.Member(is_http_status=True):
                 return Kind.NUMBER
+            case m.Reference(means="item", name=name) if item_name(name) in names:
+                return names[item_name(name)]
             case m.Reference(means="item"):
                 pass
+            case (
+                m.Apply(function="requests_of")
+                | m.Member(value=m.Reference(type="mock"), field="requests")
+            ):
+                return Kind.REQUESTS
+            case m.Comprehension(type="list", item=item):
+                of_item = self.of(item, self.in_rounds(expression, names))
+                return _LISTS_OF.get(of_item, Kind.LIST)
             case m.Reference(key="", name=name):
                 kind = names.get(name, Kind.UNKNOWN)
                 is_status = expression.is_http_status and kind is Kind.RESPONSE_VALUE
@@ -87,11 +105,14 @@ class KindInference:
                 return Kind.UNKNOWN  # It is the call's own, unless the value has such a field.
             case m.Member(value=owner, field=field):
                 return _of_field(self.of(owner, names), field)
+            case m.Element(value=owner, index=m.Constant(type="number")):
+                return _of_item(self.of(owner, names))
             case m.Element(value=owner) | m.Operator(op="or_none", operands=(owner,)):
                 return _if_reported(self.of(owner, names))
             case m.Operator(op="+" | "-", type="any", operands=operands):
                 kinds = {self.of(each, names) for each in operands} - {Kind.NUMBER}
-                return _if_reported(common_kind(kinds))
+                kind = common_kind(kinds)
+                return kind if kind is Kind.QUANTITY else _if_reported(kind)
             case m.ListOf(type="nodes", items=(_, _, *_)):
                 return Kind.SEVERAL_NODES
             case m.Conditional(then=then, otherwise=otherwise):
@@ -104,9 +125,32 @@ class KindInference:
         if isinstance(values, m.ListOf) and values.type != "nodes":
             return common_kind(self.of(each, names) for each in values.items)
         kind = self.of(values, names)
-        return Kind.NODES if kind in NODE_SETS else _if_reported(kind)
+        return Kind.NODES if kind in NODE_SETS else _of_item(kind)
 
-    def of_result(self, call: m.Call | None) -> Kind:
+    def in_rounds(self, comprehension: m.Comprehension, names: Kinds) -> Kinds:
+        """Add the items of a comprehension that are requests or quantities."""
+        for loop in comprehension.loops:
+            kind = self.of_items(loop.values, names)
+            known = kind if kind in _LISTS_OF else Kind.UNKNOWN
+            names = {**names, item_name(loop.name): known}
+        return names
+
+    def _asks_several(self, call: m.Call | None, names: Kinds) -> bool:
+        match call:
+            case m.ClientCall(on=m.Apply(function=function, arguments=(nodes,))):
+                return function in TO_EACH_NODE and self.of(nodes, names) is Kind.SEVERAL_NODES
+            case m.ExecCall(on=nodes) if nodes is not None:
+                return self.of(nodes, names) is Kind.SEVERAL_NODES
+            case m.HttpCall(url=m.Template(parts=(m.Apply() as address, *_))):
+                return self.of(address, names) is Kind.PER_NODE
+        return False
+
+    def of_result(self, call: m.Call | None, names: Kinds) -> Kind:
+        if self._asks_several(call, names):
+            return Kind.RESPONSES
+        return self.of_one_result(call)
+
+    def of_one_result(self, call: m.Call | None) -> Kind:
         if isinstance(call, m.HttpCall | m.ExecCall):
             return Kind.RESPONSE
         if isinstance(call, m.ClientCall):
@@ -133,23 +177,37 @@ class KindInference:
         return Kind.UNKNOWN
 
     def _of_function(self, apply: m.Apply, argument: Kind) -> Kind:
-        if apply.function == "nodes" and argument in NODE_SETS:
+        if apply.function in ("nodes", *TO_EACH_NODE) and argument in NODE_SETS:
             return argument
+        if apply.function == "group" and apply.arguments[1:]:
+            return Kind.SEVERAL_NODES
         if apply.function == "status":
             return _of_field(argument, "status")
         if apply.function in (*_KEEP_THE_UNIT, "json") and apply.type == "any":
-            if _observes_quantity(apply.arguments[0]):
-                return Kind.QUANTITY
+            if observed := _observed_quantity(apply.arguments[0]):
+                return observed
+            if argument in (Kind.QUANTITY, *_LISTS_OF.values()) and apply.function != "json":
+                return argument if argument is Kind.QUANTITY else _of_item(argument)
             return Kind.STATUS_VALUE if argument is Kind.PER_NODE else _if_reported(argument)
         if is_per_node(apply.function) and argument is Kind.SEVERAL_NODES:
             return Kind.PER_NODE
         return _OF_TYPES.get(apply.type, Kind.UNKNOWN)
 
 
-def _observes_quantity(value: m.Expression) -> bool:
-    """Return whether a value is an observation with a unit, such as `cpu(store)`."""
+def _observed_quantity(value: m.Expression) -> Kind | None:
+    """Return the kind of an observation with a unit, such as `cpu(store)`."""
     name = value.function if isinstance(value, m.Apply) else ""
-    return is_per_node(name) and FUNCTIONS[name].returns in QUANTITIES
+    has_unit = is_per_node(name) and FUNCTIONS[name].returns in QUANTITIES
+    return _OF_TYPES[FUNCTIONS[name].returns] if has_unit else None
+
+
+def item_name(name: str) -> str:
+    """Keep the item of a comprehension apart from a variable of the same name."""
+    return f"item {name}"
+
+
+def _of_item(kind: Kind) -> Kind:
+    return next((item for item, of in _LISTS_OF.items() if of is kind), _if_reported(kind))
 
 
 def _if_reported(kind: Kind) -> Kind:
@@ -157,6 +215,10 @@ def _if_reported(kind: Kind) -> Kind:
 
 
 def _of_field(owner: Kind, field: str) -> Kind:
+    if owner is Kind.RESPONSES:
+        return owner
+    if owner in (Kind.REQUEST, Kind.REQUESTS) and field in ("at", "latency"):
+        return Kind.QUANTITY if owner is Kind.REQUEST else Kind.QUANTITIES
     if owner is Kind.PER_NODE or (owner is Kind.SEVERAL_NODES and field in NODE_FIELDS):
         return Kind.PER_NODE
     if owner is Kind.NODES and field == "status":

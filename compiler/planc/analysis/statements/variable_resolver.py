@@ -5,14 +5,18 @@ from dataclasses import replace
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
+from planc.analysis.expressions.loop_resolver import check_parts, loop_names
 from planc.analysis.names.scope import Local, Means, Scope
 from planc.diagnostics import Edit, Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
+from planc.syntax.variables import bound_names, written_names
 from planc_vocabulary.limits import DECLARATION_CHAIN
 
 _CALLS = (n.ClientCall, n.HttpCall, n.ExecCall, n.PythonCall)
+_IGNORED = "_"
+"""The name for an item that is not needed, which may therefore repeat."""
 
 
 class VariableResolver:
@@ -26,32 +30,44 @@ class VariableResolver:
     def let(self, node: n.Let, scope: Scope) -> m.Bind | None:
         name, owner = node.name, scope.owner_of_lets()
         bind, local = self._value(node, scope)
-        if earlier := owner.names.get(name.id) or owner.concurrent.get(name.id):
-            self.problems.report(
-                "duplicate-name",
-                name.span,
-                f"`{name.id}` is already defined",
-                first=earlier.span,
-                help=f"choose another name, or update the variable with `set {name.id} = ...`",
-            )
-        elif _is_lost_update(node, owner):
-            self._report_lost_update(node, owner)
-        else:
-            self.check_hiding(name, owner)
-        if name.id in owner.updated_names():
+        if bind is not None and bind.value is not None:
+            check_parts(self.resolver, name, bind.value)
+        if not self._report_duplicate(name, owner):
+            if _is_lost_update(node, owner):
+                self._report_lost_update(node, owner)
+            else:
+                self.check_hiding(name, owner)
+        if not owner.updated_names().isdisjoint(written_names(node)):
             # Its next value may have another type, as when a cursor ends with `none`.
             local = Local(
                 "variable", "any", name.span, is_mutable=True, is_call_result=local.is_call_result
             )
         names = owner.concurrent if scope.is_together else owner.names
-        names[name.id] = replace(local, means=self.means)
+        names.update(loop_names(name, replace(local, means=self.means)))
         return bind and bind.changed(is_mutable=local.is_mutable)
+
+    def _report_duplicate(self, names: n.Name, owner: Scope) -> bool:
+        for name in bound_names(names):
+            if earlier := owner.names.get(name.id) or owner.concurrent.get(name.id):
+                if name.id == _IGNORED and earlier.part_of:
+                    continue
+                self.problems.report(
+                    "duplicate-name",
+                    name.span,
+                    f"`{name.id}` is already defined",
+                    first=earlier.span,
+                    help=f"choose another name, or update the variable with `set {name.id} = ...`",
+                )
+                return True
+        return False
 
     def assign(self, node: n.Assign, scope: Scope) -> m.Bind | None:
         name = node.name
         bind, _ = self._value(node, scope)
-        local = scope.find(name.id)
+        variable, keys = self._place(node, scope)
+        local = scope.find(variable.id)
         if local is not None and local.is_mutable:
+            bind = self._replacing(bind, variable, keys, scope) if bind and keys else bind
             return bind and bind.changed(is_mutable=True, is_update=True)
         if scope.declares(name.id):
             message = f"`{name.id}` is not a variable of this block, so `set` cannot change it"
@@ -63,11 +79,42 @@ class VariableResolver:
             self.problems.report("not-a-variable", name.span, message, help=help)
         return None
 
+    def _place(self, node: n.Assign, scope: Scope) -> tuple[n.Name, list[m.Expression]]:
+        """Return the variable that a `set` changes, and the fields and indexes inside it.
+
+        The names of `let a, b` are the items of one variable.
+        """
+        name, span = node.name, node.name.span
+        keys = [
+            m.Constant(span=span, type="text", value=each)
+            if isinstance(each, str)
+            else self.resolver.analyse(each, scope)
+            for each in node.path
+        ]
+        while (local := scope.find(name.id)) and (whole := local.part_of):
+            position = max(at for at, each in enumerate(whole.parts) if each.id == name.id)
+            keys.insert(0, m.Constant(span=span, type="number", value=position))
+            name = n.Name(span, whole.id)
+        return name, keys
+
+    def _replacing(
+        self, bind: m.Bind, variable: n.Name, keys: list[m.Expression], scope: Scope
+    ) -> m.Bind | None:
+        """Make a `set` give the whole variable a copy with one place replaced."""
+        if bind.value is None:
+            message = "a request can give its result only to a whole variable"
+            help = "name the result with `let` first, and then `set` this to that name"
+            self.problems.report("not-a-variable", bind.span, message, help=help)
+            return None
+        arguments = (self.resolver.analyse(variable, scope), *keys, bind.value)
+        copy = m.Apply(span=bind.span, type="any", function="replaced", arguments=arguments)
+        return bind.changed(name=variable.id, value=copy)
+
     def check_hiding(self, name: n.Name, scope: Scope) -> None:
         """Warn if a new name hides a value of an outer block or of the file."""
         for part in name.parts if isinstance(name, n.Unpacking) else ():
             self.check_hiding(part, scope)
-        if hidden := _definition(name.id, scope):
+        if name.id != _IGNORED and (hidden := _definition(name.id, scope)):
             self.problems.report(
                 "hidden-name",
                 name.span,

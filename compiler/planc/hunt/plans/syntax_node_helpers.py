@@ -97,6 +97,8 @@ def names_in(root: object) -> Iterator[str]:
         if isinstance(node, n.Name):
             yield node.id
             yield node.id.partition(".")[0]
+        elif isinstance(node, n.Measure) and node.of is not None:
+            yield node.of  # It may be a name that holds the operation.
 
 
 def words_in(root: object) -> set[str]:

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from planc.hunt.plans.syntax_node_helpers import GENERATED, names_in
 from planc.syntax import nodes as n
-from planc.syntax.variables import definitions
+from planc.syntax.variables import defined_names
 
 
 @dataclass(frozen=True)
@@ -31,4 +31,4 @@ def clean_up_of(scenario: n.Scenario) -> CleanUp | None:
 
 
 def _defined_by(statements: Iterable[object]) -> frozenset[str]:
-    return frozenset(let.name.id for each in statements for let in definitions(each))
+    return frozenset(name for each in statements for name in defined_names(each))

@@ -194,7 +194,7 @@ def _without_unused(statements: list[n.Node]) -> list[n.Node]:
     for statement in reversed(statements):
         if isinstance(statement, n.Let):
             is_call = isinstance(statement.value, CALLS)
-            keep = statement.name.id in used_names or (observed_later and is_call)
+            keep = bool(used_names & written_names(statement)) or (observed_later and is_call)
         else:
             prepares = isinstance(statement, n.CallStatement) or _only_computes(statement)
             prepares = prepares and not isinstance(statement, n.AfterScenario)

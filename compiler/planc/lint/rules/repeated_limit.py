@@ -82,7 +82,8 @@ def check(plan: Subject) -> Iterator[Finding]:
             measure = expectation.measure
             if measure.metric is not None:
                 continue
-            key = (measure.name, measure.stat, measure.of, expectation.form, shape(value))
+            of = measure.of or shape(measure.operation)
+            key = (measure.name, measure.stat, of, expectation.form, shape(value))
             groups.setdefault(key, []).append((timeline.scenario.name, measure, value))
     for occurrences in groups.values():
         if len({name for name, _, _ in occurrences}) >= MIN_SCENARIOS:

@@ -13,6 +13,7 @@ from planc.diagnostics import Edit
 from planc.lint.name_usage import deletion_span, used_names
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
+from planc.syntax.variables import bound_names
 
 
 @rule(
@@ -53,7 +54,7 @@ def check(plan: Subject) -> Iterator[Finding]:
     for node, own in zip(plan.file.tree.declarations, uses, strict=True):
         if not isinstance(node, Declared) or node.span in implied:
             continue
-        if use_counts[node.name.id] == (node.name.id in own):
+        if all(use_counts[each.id] == (each.id in own) for each in bound_names(node.name)):
             kind = type(node).__name__.removesuffix("Declaration").lower()
             yield Finding(
                 node.name.span,

@@ -11,6 +11,7 @@ from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
 from planc.syntax.traversal import substitute, walk
+from planc.syntax.variables import written_names
 
 _CALLS = (n.ClientCall, n.HttpCall, n.ExecCall, n.PythonCall)
 
@@ -42,7 +43,8 @@ def check(file: File) -> Iterator[Finding]:
         if isinstance(node, n.Scenario | n.FaultDeclaration):
             read = used_names([substitute(node, _without_own_reads)])
             for part in walk(node.body):
-                if isinstance(part, n.Let) and part.name.id not in read:
+                # One name of several may be there only to take its part of the list.
+                if isinstance(part, n.Let) and read.isdisjoint(written_names(part)):
                     yield _finding(part.name, "the value")
 
 

@@ -127,6 +127,8 @@ class SyntaxPrinter:
             case n.Record(fields=pairs):
                 inside = ", ".join(f"{self._key(key)}: {text(each)}" for key, each in pairs)
                 return f"{{ {inside} }}" if pairs else "{}"
+            case n.Formatted(value=inserted, specification=specification):
+                return f"{text(inserted)}:{specification}"
             case n.Attribute(name=member):
                 return f"{operand('value')}.{member}"
             case n.Index(index=index):

@@ -168,7 +168,10 @@ class Expectations(Faults):
 
     def measure(self, span: Span, children: Children) -> n.Measure:
         (name, stat, target, *metric), of, *on, window = children
-        return n.Measure(span, name, stat, of and of.id, tuple(on), window, target, *metric)
+        measure = n.Measure(span, name, stat, None, tuple(on), window, target, *metric)
+        if isinstance(of, n.Name):
+            return with_fields(measure, of=of.id)
+        return with_fields(measure, operation=of)
 
     def measured_metric(self, span: Span, children: Children) -> Any:
         stat, name, labels, target = children

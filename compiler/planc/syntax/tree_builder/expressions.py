@@ -7,7 +7,8 @@ from typing import Any
 from planc.diagnostics.diagnostic import Related
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc.syntax.string_scanner import scan_string, unescape
+from planc.syntax.string_scanner import FORMAT, scan_string, unescape
+from planc.syntax.traversal import with_fields
 from planc.syntax.tree_builder.base import BuilderBase, Children, plain_text
 from planc.syntax.tree_builder.plain_rules import node, node_with_items, sequence
 from planc_vocabulary.decimals import parse_decimal
@@ -129,6 +130,10 @@ class Expressions(BuilderBase):
         return parts
 
     def _interpolation_part(self, start: int, end: int) -> n.Expr | None:
+        found = FORMAT.search(self.source.text, start, end)
+        if found and self.source.text[start : found.start()].strip():
+            value = self.parse_interpolation(start, found.start())
+            return value and n.Formatted(self.span(start, end), value, found[1])
         if self.source.text[start:end].strip():
             return self.parse_interpolation(start, end)
         self.report(
@@ -214,6 +219,9 @@ class Expressions(BuilderBase):
         then, condition, otherwise = children
         return n.Conditional(span, condition, then, otherwise)
 
+    def bare_tuple(self, span: Span, children: Children) -> n.ListLiteral:
+        return n.ListLiteral(span, tuple(children), bare=True)
+
     def list_comprehension(self, span: Span, children: Children) -> n.Comprehension:
         return n.Comprehension(span, children[0].item, children[0].loops)
 
@@ -245,10 +253,32 @@ class Expressions(BuilderBase):
         function = n.Name(word, self.source.text[word.start : word.end])
         return n.Call(span, function, children[0] or ())
 
-    def record(self, span: Span, children: Children) -> n.Record | n.Comprehension:
+    def set_literal(self, span: Span, children: Children) -> n.SetLiteral:
+        return n.SetLiteral(span, n.ListLiteral(span, tuple(children)))
+
+    set_comprehension = node(n.SetLiteral)
+
+    def record(self, span: Span, children: Children) -> n.Expr:
         if children and isinstance(children[-1], n.Loop):
             (key, item), *loops = children
             return n.Comprehension(span, item, tuple(loops), key)
+        if all(type(each) is tuple for each in children):
+            return self._written_fields(span, children)
+        parts: list[n.Expr] = []
+        for is_written, run in groupby(children, lambda each: type(each) is tuple):
+            entries = [*run]
+            if is_written:
+                parts.append(
+                    self._written_fields(entries[0][0].span.to(entries[-1][1].span), entries)
+                )
+            else:
+                parts += entries
+        return n.MergedRecord(span, tuple(parts))
+
+    def merged_record(self, span: Span, children: Children) -> Any:
+        return children[-1]
+
+    def _written_fields(self, span: Span, children: Children) -> n.Record:
         children = [(self._field_name(key), value) for key, value in children]
         seen: set[tuple[type, str]] = set()
         for name, value in children:
@@ -281,6 +311,14 @@ class Expressions(BuilderBase):
 
     def binary(self, span: Span, children: Children) -> n.Expr:
         left, op, right = children
+        if op == "*" and (scaled := self._with_factor_in_window(left, right, span)):
+            return scaled
+        is_percent = isinstance(left, n.Quantity) and left.unit == "%"
+        is_attached = isinstance(right, n.Number) and right.span.start == left.span.end + 1
+        if op == "-" and is_percent and is_attached:
+            message = "`%` could be a percent sign here, or the remainder of a division"
+            help = "put spaces around the operator, as in `7 % -3` or `7% - 3`"
+            self.report("PLC0333", span, message, help=help)
         # A choice from which nodes were then taken away would have fewer than it says.
         is_choice = op == "-" and isinstance(left, n.AnyOf)
         is_rolling = op in ("+", "-") and isinstance(left, n.EachOf)
@@ -288,6 +326,23 @@ class Expressions(BuilderBase):
             among = self.binary(left.of.span.to(span), [left.of, op, right])
             return n.AnyOf(span, left.count, among) if is_choice else n.EachOf(span, among)
         return n.Binary(span, op, left, right)
+
+    def _with_factor_in_window(self, left: n.Expr, factor: n.Expr, span: Span) -> n.Expr | None:
+        """A bare number is no moment, so the window of `throughput after 2 * lease` goes on."""
+        if self.source.text[left.span.end :].lstrip().startswith(")"):
+            return None
+        longer = self.span(left.span.start, span.end)
+        match left:
+            case n.Binary() if right := self._with_factor_in_window(left.right, factor, span):
+                return with_fields(left, span=longer, right=right)
+            case n.Measure(window=n.Window() as window):
+                side = "start" if window.end is None else "end"
+                if isinstance(number := getattr(window, side), n.Number):
+                    moment = n.Binary(self.span(number.span.start, span.end), "*", number, factor)
+                    own = self.span(window.span.start, span.end)
+                    window = with_fields(window, span=own, **{side: moment})
+                    return with_fields(left, span=longer, window=window)
+        return None
 
     def comparisons(self, span: Span, children: Children) -> n.Expr:
         """Build one comparison or a chain. `x not in y` is short for `not (x in y)`."""
@@ -305,12 +360,12 @@ class Expressions(BuilderBase):
     all_of = node(n.AllOf)
     others = node(n.Others)
 
-    def any_of(self, span: Span, children: Children) -> n.AnyOf:
-        count, population = children
-        if type(count) is tuple:
-            # The parentheses are parsed like those of `any(...)`. The types refuse several counts.
-            count = count[0] if len(count) == 1 else n.ListLiteral(span, count)
-        return n.AnyOf(span, count, population)
+    any_of = node(n.AnyOf)
+
+    def count_group(self, span: Span, children: Children) -> Any:
+        """The parentheses are parsed like those of `any(...)`. The types refuse several counts."""
+        (counts,) = children
+        return counts[0] if len(counts) == 1 else n.ListLiteral(span, counts)
 
     def targets(self, span: Span, children: Children) -> Any:
         for at, target in enumerate(children):

@@ -1,5 +1,6 @@
 """Parser callbacks that build the syntax tree nodes of statements."""
 
+import re
 from typing import Any, Literal
 
 from planc.source.span import Span
@@ -9,6 +10,13 @@ from planc.syntax.tree_builder.base import Children, Option
 from planc.syntax.tree_builder.expectations import Expectations
 from planc.syntax.tree_builder.plain_rules import node, node_with_items, sequence
 from planc_vocabulary.overlaps import ADVISORY
+lazy from planc.diagnostics.spelling import did_you_mean
+
+_SETTINGS_OF_RUN = (
+    "client", "clients", "command", "env", "keys", "mix", "nodes", "operations", "processes",
+    "rate", "steps", "subscribers", "think", "timeout", "values",
+)  # fmt: skip
+_CLOSING = re.compile(r"(?:\s*\))+")
 
 
 class Statements(Expectations):
@@ -31,10 +39,20 @@ class Statements(Expectations):
         return n.Broken(span)
 
     def let(self, span: Span, children: Children) -> n.Let:
-        return n.Let(span, children[0], *_with_poll(children[1]))
+        name, value = children
+        is_bare = isinstance(value, n.ListLiteral) and value.bare
+        if is_bare and not isinstance(name, n.Unpacking):
+            # `let limit = 1,000` must not become a list.
+            help = "write a list in brackets, and a long number as `1_000`"
+            self.report("PLC0141", value.span, "one name cannot take several values", help=help)
+        return n.Let(span, name, *_with_poll(value))
 
     def assign(self, span: Span, children: Children) -> n.Assign:
-        return n.Assign(span, children[0], *_with_poll(children[1]))
+        name, *path, value = children
+        return n.Assign(span, name, *_with_poll(value), tuple(path))
+
+    def field_step(self, span: Span, children: Children) -> Any:
+        return children[0]
 
     def call_statement(self, span: Span, children: Children) -> n.CallStatement:
         return n.CallStatement(span, *_with_poll(children[0]))
@@ -42,7 +60,7 @@ class Statements(Expectations):
     def run(self, span: Span, children: Children) -> n.Run:
         *parts, mark, body = children
         names = tuple(each for each in parts if isinstance(each, n.Name))
-        rest = parts[len(names) :]
+        rest = self._with_shares(parts[len(names) :])
         rates = (Option("rate", e.span, e) for e in rest if isinstance(e, n.Rate))
         values = self.options([*(each for each in rest if isinstance(each, Option)), *rates])
         until, duration = values.get("until") or (None, values.get("duration"))
@@ -55,6 +73,26 @@ class Statements(Expectations):
         lines = (each for each in rest if isinstance(each, n.Node))
         settings = tuple(each for each in lines if not (steady and isinstance(each, n.Rate)))
         return n.Run(span, names, duration, steady, body or (), until, mark, settings)
+
+    def _with_shares(self, parts: Children) -> Children:
+        """Join each further share to the `mix` or the `steps` before it."""
+        joined: Children = []
+        for each in parts:
+            if type(each) is not tuple:
+                joined.append(each)
+            elif isinstance(last := joined[-1], n.Mix | n.TransactionSteps) and last.parts:
+                span = self.span(last.span.start, self._end_with_parentheses(each[1].span.end))
+                joined[-1] = with_fields(last, span=span, parts=(*last.parts, each))
+            else:
+                message = f"`{each[0].id}` is no setting, and no `mix` comes directly before it"
+                help = did_you_mean(each[0].id, _SETTINGS_OF_RUN) or "write `mix` before a share"
+                self.report("PLC0130", each[0].span, message, help=help)
+        return joined
+
+    def _end_with_parentheses(self, end: int) -> int:
+        """The span of an expression lacks the parentheses around it."""
+        found = _CLOSING.match(self.source.text, end)
+        return found.end() if found else end
 
     def repeat_every(self, span: Span, children: Children) -> n.RepeatEvery:
         period, body = children

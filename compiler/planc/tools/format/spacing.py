@@ -13,6 +13,7 @@ OPERAND_ENDS = SOFT_NAMES | kinds(
 _CALLEES = SOFT_NAMES | kinds("NAME RPAR RSQB TEXT ANY ALL")
 _OPENING = kinds("LPAR LSQB LBRACE _RECORD")
 _CLOSING = kinds("RPAR RSQB RBRACE")
+_AFTER_COUNT = kinds("OF PLUS MINUS STAR SLASH FLOOR MODULO")
 _NO_SPACE_BEFORE = frozenset({"COMMA", "SEMICOLON", "COLON", "RPAR", "RSQB", "DOT", "RANGE"})
 _NO_SPACE_AFTER = frozenset({"LPAR", "LSQB", "DOT", "RANGE"})
 
@@ -34,6 +35,8 @@ def _needs_space(tokens: Sequence[Token], index: int) -> bool:
         return True
     if before.kind == "MINUS" and _is_unary(tokens, index - 1):
         return token.kind == "MINUS"
+    if before.kind == "POWER" and (index == 1 or tokens[index - 2].kind in ("_RECORD", "COMMA")):
+        return False
     if before.kind == "COLON" and _innermost_bracket(tokens, index) == "LSQB":
         return False
     if token.kind in _NO_SPACE_BEFORE or before.kind in _NO_SPACE_AFTER:
@@ -55,7 +58,7 @@ def _opens_count(tokens: Sequence[Token], index: int) -> bool:
     for token, following in pairwise(tokens[index:]):
         depth += (token.kind in _OPENING) - (token.kind in _CLOSING)
         if not depth:
-            return following.kind == "OF"
+            return following.kind in _AFTER_COUNT
     return False
 
 

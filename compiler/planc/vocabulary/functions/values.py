@@ -121,6 +121,14 @@ DEFINITIONS = (
         'expect list(1..3) == [1, 2, 3] and list("ab") == ["a", "b"]',
     ),
     FunctionDefinition(
+        "set(x)",
+        ("any",),
+        "any",
+        "Returns the [set](expressions.md#sets) of the items of a list. `set()` is the empty set.",
+        "expect set([2, 1, 2]) == { 1, 2 }",
+        optional=1,
+    ),
+    FunctionDefinition(
         "dict(x)",
         ("any",),
         "record",

@@ -15,7 +15,7 @@ broker = planc.service(
     python="amqtt_nodes:broker",
     ports={"mqtt": 1883},
     needs=[planc.module("amqtt", wheel="amqtt==0.12.1")],
-    ready=planc.ready(planc.tcp_open("mqtt"), within=20.0),
+    ready=planc.ready(planc.tcp_open("mqtt"), within=planc.quantity("20s")),
 )
 
 # > service app {
@@ -26,7 +26,7 @@ app = planc.service(
     ports={"http": 8000},
     params={"qos": 2},
     needs=[planc.module("amqtt", wheel="amqtt==0.12.1")],
-    ready=planc.ready(planc.tcp_open("http"), within=20.0),
+    ready=planc.ready(planc.tcp_open("http"), within=planc.quantity("20s")),
 )
 
 # > client messages over http on port http {
@@ -51,5 +51,5 @@ messages = planc.client(
             returns=planc.var("json")["value"],
         ),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )

@@ -16,7 +16,7 @@ server = planc.service(
     ports={"ws": 1234},
     params={"handles_errors": False},
     needs=[planc.module("pycrdt.websocket", wheel="pycrdt-websocket==0.16.5")],
-    ready=planc.ready(planc.tcp_open("ws"), within=20.0),
+    ready=planc.ready(planc.tcp_open("ws"), within=planc.quantity("20s")),
 )
 
 # > service editor {
@@ -26,7 +26,10 @@ editor = planc.service(
     python="pycrdt_nodes:editor",
     ports={"http": 8000},
     needs=[planc.module("pycrdt.websocket", wheel="pycrdt-websocket==0.16.5")],
-    ready=planc.ready(planc.http("GET", "/status", port="http"), within=20.0),
+    ready=planc.ready(
+        planc.http("GET", "/status", port="http"),
+        within=planc.quantity("20s"),
+    ),
     status=planc.status(
         planc.http("GET", "/status", port="http"),
         returns=planc.var("json")["value"],
@@ -49,5 +52,5 @@ edits = planc.client(
             ),
         ),
     ],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
 )

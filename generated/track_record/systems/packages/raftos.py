@@ -18,7 +18,10 @@ raftos = planc.service(
         "raft": 9000,
     },
     needs=[planc.module("raftos", wheel="raftos==0.2.6")],
-    ready=planc.ready(planc.http("GET", "/status", port="http"), within=20.0),
+    ready=planc.ready(
+        planc.http("GET", "/status", port="http"),
+        within=planc.quantity("20s"),
+    ),
     status=planc.status(
         planc.http("GET", "/status", port="http"),
         returns=planc.var("json")["value"],
@@ -51,5 +54,5 @@ kv = planc.client(
             ),
         ),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )

@@ -15,7 +15,7 @@ tinydb = planc.service(
     python="tinydb_nodes:main",
     ports={"http": 8000},
     needs=[planc.module("tinydb", wheel="tinydb==4.9.0")],
-    ready=planc.ready(planc.tcp_open("http"), within=20.0),
+    ready=planc.ready(planc.tcp_open("http"), within=planc.quantity("20s")),
 )
 
 # > client kv over http on port http {
@@ -40,5 +40,5 @@ kv = planc.client(
             ),
         ),
     ],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
 )

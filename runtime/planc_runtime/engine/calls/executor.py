@@ -40,7 +40,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.usercode.dispatcher import UserCode
-from planc_runtime.errors import CannotRun, NotSupported, StepFailed
+from planc_runtime.errors import CannotRun, Inconclusive, NotSupported, StepFailed
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.client import Connection, Reply
@@ -160,6 +160,8 @@ class CallExecutor:
                 message += f"; the log of {node} says whether it listens there"
             if on is not None and reply.fields.get("status") in MISDIRECTED:
                 message += "; a call with `on` is not sent on to other nodes"
+            if reply.reply_class is ReplyClass.NOT_SENT:
+                raise Inconclusive(message, help=suggest_fix(reply.error))
             raise RequestFailed(message, partial(exchange_of, reply), help=suggest_fix(reply.error))
         return reply
 

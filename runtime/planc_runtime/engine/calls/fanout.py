@@ -19,7 +19,7 @@ from planc_runtime.plan.expressions.expr import (
     evaluate,
     value_of,
 )
-from planc_runtime.plan.expressions.node_targets import nodes_in, with_port
+from planc_runtime.plan.expressions.node_targets import nodes_in, two_readings, with_port
 from planc_runtime.plan.expressions.written_cells import with_texts
 from planc_runtime.plan.statements.actions import Step
 from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
@@ -42,6 +42,7 @@ class Fanout:
     ) -> dict[str, T]:
         """Execute a step on every node that it names, and return the results by node.
 
+        The key is "" if it has gone to a single node, and not to each of a set.
         The requests are concurrent, except for `each of`. Raises StepFailed if the target does not
         exist, such as a leader that is never elected, and Inconclusive if it is an empty set.
         """
@@ -103,12 +104,14 @@ class Fanout:
         if step.kind == "call":
             client, operation, *given = arguments
             nodes = having_port(nodes, client.port, lambda node: node.placement.ports)
-            if found.how == "cluster" or len(nodes) <= 1:
+            if found.means_each:
+                arguments = (client, operation, *[await self._taken(each) for each in given])
+            elif found.how == "cluster" or len(nodes) <= 1:
                 # The client's `route` chooses among the nodes of a cluster.
                 nodes = []
             else:
-                arguments = (client, operation, *[await self._taken(each) for each in given])
-        if not nodes:
+                raise two_readings(target, found)
+        if not nodes or found.is_one_node:
             return {"": replace(step, options={**step.options, "on": NamedValue(found)})}, False
         steps = {
             node.display_name: replace(
@@ -158,6 +161,8 @@ class Fanout:
                 break  # The path begins here; a list in it is only text.
             try:
                 values.append(value_of(piece, self.context.scope()))
+            except WrongItems:
+                raise
             except Missing:
                 return {"": step}  # The request itself reports what is missing.
         lists = [value for value in values if isinstance(value, Each)]

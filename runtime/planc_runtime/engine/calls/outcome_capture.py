@@ -54,7 +54,8 @@ async def ending_of(
                 operation, *arguments = rest
                 reply = await steps.reply(first, operation, arguments, step.options["on"], origin)
                 if why := why_unsent(first, reply, faults):
-                    return replace(outcome_of_reply(reply), unsent=why)
+                    is_unbuilt = reply.reply_class is ReplyClass.NOT_SENT
+                    return replace(outcome_of_reply(reply), unsent=why, is_unbuilt=is_unbuilt)
                 if first.over == "sql" and is_syntax_error(reply):
                     return replace(outcome_of_reply(reply), invalid_request=True, help=_SYNTAX_HELP)
                 if is_not_found(first, operation, reply):
@@ -86,6 +87,7 @@ async def ending_of(
             {"error": error.error, "latency": error.latency},
             error.help,
             unsent=error.message if error.ending is ReplyClass.NOT_SENT else "",
+            is_unbuilt=error.ending is ReplyClass.NOT_SENT,
             not_rejected=evidence.doubt_of_silence(error.ending, error.error),
         )
     except StepFailed as error:

@@ -47,6 +47,7 @@ from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.declarations.entities import Forwarding, Mock, MockReply, MockRoute
 from planc_runtime.plan.expressions.expr import value_of
 from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.instants import Instant
 from planc_runtime.plan.values.nodeset import Requests
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.route_paths import parameters_in
@@ -87,6 +88,8 @@ class MockServer:
         self.address = ""
         self.port = 0
         self.requests: list[dict[str, Any]] = []
+        self._origin = 0.0
+        """The time from which the `at` of those requests counts."""
         self.used_replies: set[MockReply] = set()
         self.before_answer: Callable[[Mapping[str, Any]], Awaitable[None]] | None = None
         """It is awaited after each request has been recorded, so that it can delay the answer."""
@@ -115,11 +118,19 @@ class MockServer:
 
     def _requests_now(self) -> Requests:
         """A value of the plan never changes, so it gets copies of the requests that will."""
+        self._follow_clock()
         if not self._unanswered:
             return Requests(self.requests)
         return Requests(
             map(self._unanswered.get, map(id, self.requests), self.requests, strict=False)
         )
+
+    def _follow_clock(self) -> None:
+        """Count the times of all requests from the start of the latest run. They stay the same."""
+        if (origin := self._context.origin()) != self._origin:
+            self._origin = origin
+            for each in (*self.requests, *self._unanswered.values()):
+                each["at"] = each["at"].counted_from(origin)
 
     @property
     def name(self) -> str:
@@ -149,6 +160,7 @@ class MockServer:
 
     def seen(self) -> MockSnapshot:
         """Return a snapshot for user code in a Python process."""
+        self._follow_clock()
         return MockSnapshot(self._mock.name, self.field("url"), list(self.requests))
 
     async def open(self) -> None:
@@ -238,7 +250,7 @@ class MockServer:
     async def _exchange(self, connection: MockConnection, writer: asyncio.StreamWriter) -> bool:
         request = await connection.read_request()
         await self._process.wait_while_paused()
-        request |= {"at": self._context.now(), **_UNANSWERED}
+        request |= {"at": Instant.of(self._context.now(), self._origin), **_UNANSWERED}
         if len(request["text"]) >= SPILL_SIZE:
             body = {name: spilled(request[name]) for name in ("text", "json")}
             request = SpilledRecord(request | body)

@@ -20,6 +20,7 @@ from planc_runtime.plan.expressions.expr import (
     Field,
     NamedValue,
     Qualified,
+    describe_left_out,
     prefetch,
     subexpressions,
     value_of,
@@ -48,7 +49,7 @@ from planc_runtime.plan.values.value_formatting import show
 lazy from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
 lazy from planc_runtime.plan.expressions.call_results import quotes_in
 lazy from planc_runtime.plan.expressions.empty_lists import has_quantifier, sees_items, vacuous_part
-lazy from planc_runtime.plan.expressions.truth import describe_left_out, is_true
+lazy from planc_runtime.plan.expressions.truth import is_true
 lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 
 
@@ -69,7 +70,7 @@ class Sample:
     condition_error: str = ""
     """An error in the condition itself."""
     is_type_error: bool = field(default=False, kw_only=True)
-    """Whether that error is one of types, which decides nothing and ends a wait."""
+    """Whether that error is a type error of the plan, which decides nothing and ends a wait."""
     mistake: WrongItems | None = field(default=None, kw_only=True)
     roles: Sequence[tuple[str, str]] = ()
     """The (cluster, role) pairs that the condition refers to."""

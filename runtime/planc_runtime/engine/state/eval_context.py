@@ -18,7 +18,7 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.expectations import COLLECTORS, WORKLOADS
 from planc_runtime.plan.statements.status_reads import StatusRead, parts_of, status_reads
 from planc_runtime.plan.values.nodeset import NodeView
-from planc_runtime.plan.values.scope import LazyRandom, Scope
+from planc_runtime.plan.values.scope import ORIGIN, LazyRandom, Scope
 
 STEP_NAMES: ContextVar[Mapping[str, Any]] = ContextVar("planc_names", default=frozendict())
 """Additional variables of the steps in the current task, such as `peers` in `after ready`."""
@@ -46,6 +46,8 @@ class EvalContext:
     """See `TimeLimit.allow`."""
     workloads: Sequence[Workload] = ()
     """See `RunPhases.workloads`."""
+    origin: Callable[[], float] = float
+    """See `RunPhases.origin`."""
     poll: Callable[[Iterable[StatusRead], float], Awaitable[None]] | None = None
     """See `Observer.refresh`. It is None in the contexts that the observer itself uses."""
     executions: Counter[Hashable] = field(default_factory=Counter)
@@ -54,7 +56,12 @@ class EvalContext:
 
     @property
     def hidden_names(self) -> dict[str, Any]:
-        return {"history": self.history, WORKLOADS: self.workloads, COLLECTORS: self.collectors}
+        return {
+            "history": self.history,
+            WORKLOADS: self.workloads,
+            COLLECTORS: self.collectors,
+            ORIGIN: self.origin,
+        }
 
     @contextmanager
     def executing(self, line: Hashable) -> Iterator[None]:

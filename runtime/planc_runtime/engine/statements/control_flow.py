@@ -31,7 +31,7 @@ from planc_runtime.plan.statements.status_reads import status_reads
 from planc_runtime.plan.statements.variables import Assignment
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
-lazy from planc_runtime.plan.expressions.call_results import MultiNodeResult
+lazy from planc_runtime.plan.expressions.call_results import of_several_nodes
 lazy from planc_runtime.plan.expressions.truth import is_true
 
 _SHORTEST_ROUND = 0.001
@@ -85,9 +85,7 @@ class ControlFlow:
             case Step(kind="wait_until", arguments=(condition,)):
                 last = await self.steps.wait_until(condition, source.options["within"])
                 results = [condition.result_of(each) for each in last.calls]
-                numbered = {f"call {number}": each for number, each in enumerate(results, 1)}
-                several = MultiNodeResult(None, None, source.location, numbered)
-                result = several if results[1:] else results[0]
+                result = of_several_nodes(results, source.location) if results[1:] else results[0]
             case Step():
                 result = await self.steps.request(source, must=False)
             case _:

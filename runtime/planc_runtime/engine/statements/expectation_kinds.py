@@ -31,8 +31,9 @@ from planc_runtime.plan.statements.expectations import (
     Reached,
     has_measure,
 )
+from planc_runtime.plan.values.responses import Holding
 from planc_vocabulary.measures import ERROR_MEASURES, MEASURES
-lazy from planc_runtime.plan.expressions.call_results import DataResult, MultiNodeResult
+lazy from planc_runtime.plan.expressions.call_results import DataResult
 
 SERVED = frozenset(row.label for row in MEASURES.values() if row.better == "higher")
 """Measures that grow with the amount of service."""
@@ -138,8 +139,8 @@ def _is_value(side: Expr) -> bool:
 
 
 def _is_data(side: Expr) -> bool:
-    if isinstance(side, MultiNodeResult):
-        return all(map(_is_data, side.parts()))
+    if isinstance(side, NamedValue) and isinstance(side.known, Holding):
+        return all(map(_is_data, side.known.held))
     return isinstance(side, DataResult)
 
 

@@ -66,6 +66,7 @@ from planc_runtime.plan.statements.expectations import (
     NoLogLine,
     judges_load,
 )
+from planc_runtime.plan.values.sources import Source
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.result_kinds import ResultKind
@@ -77,8 +78,8 @@ lazy from planc_runtime.engine.watches.leak_checks import LeakChecks
 lazy from planc_runtime.plan.expressions.call_results import (
     AbsentResult,
     DataResult,
-    MultiNodeResult,
     UnsentResult,
+    of_several_nodes,
 )
 
 
@@ -235,9 +236,7 @@ class StepRunner:
         ):
             answers = await self._fanout.on_each_node(step, partial(self._request_one, must=must))
         await self._show_invariants()
-        if len(answers) == 1:
-            return next(iter(answers.values()))
-        return MultiNodeResult(None, None, step.location, answers)
+        return answers[""] if "" in answers else of_several_nodes(answers.values(), step.location)
 
     async def _request_one(self, step: Step, *, must: bool) -> Expr:
         first, *rest = step.arguments
@@ -251,7 +250,9 @@ class StepRunner:
             response, quote = await self._executor.http(
                 first, rest[0], **{**options, **step.options}, must=must
             )
-            return NamedValue(response, None, step.location, quotes=(quote,))
+            return NamedValue(
+                response, None, step.location, quotes=(quote,), source=Source.EXCHANGE
+            )
         on, origin = step.options["on"], step.options.get("origin")
         reply = await self._executor.call(first, rest[0], rest[1:], on, must=must, origin=origin)
         fields, call = reply.call_fields, f"the earlier `{step.describe()}`"

@@ -18,7 +18,9 @@ from planc_runtime.plan.expressions.expr import (
     cell_texts_of,
     describe,
     evaluate,
+    held_of,
     prefetch,
+    require_complete,
     subexpressions,
     value_of,
 )
@@ -30,13 +32,15 @@ from planc_runtime.plan.values.cell_texts import texts_at
 from planc_runtime.plan.values.evaluation_errors import Missing, Undecided, WrongItems, WrongType
 from planc_runtime.plan.values.nodeset import NodeSet, NodeView
 from planc_runtime.plan.values.scope import Scope
-lazy from planc_runtime.plan.expressions.call_results import MultiNodeResult, quotes_in
+from planc_runtime.plan.values.sources import Source
+lazy from planc_runtime.plan.expressions.call_results import quotes_in
 lazy from planc_runtime.plan.expressions.empty_lists import (
     QuantifiedValue,
     has_quantifier,
     vacuous_part,
 )
 lazy from planc_runtime.plan.expressions.loop_items import loop_items
+lazy from planc_runtime.plan.expressions.type_errors import origin_of, source_of
 
 
 @dataclass(slots=True)
@@ -77,8 +81,12 @@ class ValueEvaluator:
         await self.context.refresh(values)
         with self.context.executing(describe(values)):
             scope = self.scope()
-            items = loop_items(await evaluate(values, scope))
+            found = await evaluate(values, scope)
+            require_complete(found, values, scope)
+            items = loop_items(found)
             self._check_counts(values, location)
+            if items and (source := source_of(values, scope)) is not Source.PLAN:
+                return _with_source(items, source)
             if not (texts := cell_texts_of(values, scope)):
                 return items
             return [with_texts(each, texts_at(texts, at)) for at, each in enumerate(items)]
@@ -102,9 +110,6 @@ class ValueEvaluator:
                 return replace(value, targets=(await self._argument(name, target, earlier),))
             case Variable():
                 return replace(value, name=name)
-            case Expr() if any(isinstance(each, MultiNodeResult) for each in subexpressions(value)):
-                # It has no single value, because an `expect` applies to the result of each node.
-                return value
         await self.starting.wait_for(value)
         await self.context.refresh(value)
         # As for the target of a fault, an election may have to end first.
@@ -114,7 +119,7 @@ class ValueEvaluator:
             is_last = self.context.now() >= deadline
             try:
                 found = await self._apart_from(earlier, name, value)
-                if is_last or found.known or not isinstance(value, AnyOf):
+                if is_last or not isinstance(value, AnyOf) or found.known:
                     return found
             except Missing as missing:
                 if is_last:
@@ -127,7 +132,8 @@ class ValueEvaluator:
         so that `split(n1, any 1 of store)` has two sides.
         """
         scope = self.scope(self._stream(name))
-        found = await evaluate(value, scope)
+        await prefetch(value, scope)
+        found = held_of(value, scope)
         if isinstance(found, NodeSet):
             apart = value_of(value, replace(scope, taken=_nodes_among(earlier, scope)))
             found = apart if len(apart) == len(found) else found
@@ -147,7 +153,7 @@ class ValueEvaluator:
 def _named(name: str, value: Any, scope: Scope) -> NamedValue:
     quotes = quotes_in(value, scope)
     try:
-        return _with_origin(value_of(value, scope), name, value, scope, quotes)
+        return _with_origin(held_of(value, scope), name, value, scope, quotes)
     except WrongItems, WrongType, Undecided:
         raise
     except Missing as missing:
@@ -160,7 +166,15 @@ def _with_origin(
     """Name the value of an expression, and keep what a later check must know about it."""
     if isinstance(found, bool) and has_quantifier(value):
         return QuantifiedValue(found, name, quotes=quotes, vacuous_part=vacuous_part(value, scope))
-    return NamedValue(with_texts(found, cell_texts_of(value, scope)), name, quotes=quotes)
+    written = with_texts(found, cell_texts_of(value, scope))
+    return NamedValue(written, name, quotes=quotes, **origin_of(value, found, scope))
+
+
+def _with_source(items: Sequence[Any], source: Source) -> list[Any]:
+    """Let the name of a loop know that the system has chosen the types of its values."""
+    return [
+        each if isinstance(each, NodeSet) else NamedValue(each, source=source) for each in items
+    ]
 
 
 def _nodes_among(arguments: Sequence[Any], scope: Scope) -> tuple[NodeView, ...]:

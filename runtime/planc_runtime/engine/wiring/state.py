@@ -80,6 +80,7 @@ def build_state(
         recorder.remark,
         time_limit.allow,
         phases.workloads,
+        lambda: phases.origin,
     )
     return RunState(
         config,

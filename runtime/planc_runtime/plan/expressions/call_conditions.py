@@ -22,6 +22,7 @@ from planc_runtime.plan.expressions.expr import (
 from planc_runtime.plan.statements.actions import Action, Step
 from planc_runtime.plan.values.evaluation_errors import Missing, NotObserved
 from planc_runtime.plan.values.scope import Scope, response_name
+from planc_runtime.plan.values.sources import Source
 lazy from planc_runtime.plan.expressions.status_code_extraction import awaited_statuses
 lazy from planc_runtime.plan.expressions.truth import is_true
 lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
@@ -49,6 +50,8 @@ class CallOutcome:
     """Set if a read got 404, so its `value` is none. Called when a condition relies on that."""
     unsent: str = ""
     """The reason why the call never reached the system, if the test caused that."""
+    is_unbuilt: bool = False
+    """True if planc could not even build the request, so that no result is about the system."""
     not_rejected: str = ""
     """The reason why a call that did not succeed is no evidence of a rejection, with advice."""
     quote: Quote | None = None
@@ -91,10 +94,13 @@ class CallCondition(AsyncExpr):
 
     def value(self, scope: Scope) -> bool:
         outcome = self._outcome(scope)
-        holds = self.holds_for(outcome, scope)
-        if outcome.unsent and (holds or self.wanted == "late") and not self._inspects_error():
+        if outcome.unsent and not self._inspects_error() and self._is_moot(outcome, scope):
             raise NotObserved(f"the call was never sent: {outcome.unsent}; {UNSENT_HELP}")
-        return holds
+        return self.holds_for(outcome, scope)
+
+    def _is_moot(self, outcome: CallOutcome, scope: Scope) -> bool:
+        """An unsent call never passes a check. It can fail one, as after a refused login."""
+        return outcome.is_unbuilt or self.wanted == "late" or self.holds_for(outcome, scope)
 
     @property
     def expects_failure(self) -> bool:
@@ -168,7 +174,7 @@ class CallCondition(AsyncExpr):
         fields, location = dict(outcome.names), self.step.location
         quotes = () if outcome.quote is None else (outcome.quote,)
         if self.step.kind == "http":
-            return NamedValue(fields, None, location, quotes=quotes)
+            return NamedValue(fields, None, location, quotes=quotes, source=Source.EXCHANGE)
         if self.step.kind == "exec":
             metadata = {"latency": fields.pop("latency", None)}
             return CallResult(fields, None, location, metadata, quotes=quotes)

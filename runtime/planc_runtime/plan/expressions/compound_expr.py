@@ -11,12 +11,17 @@ from planc_runtime.plan.expressions.expr import (
     Binary,
     Binding,
     Expr,
+    Field,
     NamedValue,
+    Var,
     cell_texts_of,
     describe,
+    held_of,
+    is_type_error,
     only_expressions,
     operand,
     prefetch,
+    require_complete,
     subexpressions,
     value_of,
 )
@@ -30,9 +35,11 @@ from planc_runtime.plan.values.evaluation_errors import (
     NodeDown,
     Undecided,
     WrongItems,
+    WrongType,
 )
 from planc_runtime.plan.values.nodeset import flat
 from planc_runtime.plan.values.ranges import Range
+from planc_runtime.plan.values.responses import holding
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_formatting import show
 lazy from planc_runtime.plan.expressions.truth import (
@@ -40,8 +47,9 @@ lazy from planc_runtime.plan.expressions.truth import (
     checked_list,
     either_is,
     is_true,
-    require_each_node,
+    require_no_conditions,
 )
+lazy from planc_runtime.plan.expressions.type_errors import origin_of, type_error
 
 _OF_ITEMS = frozenset({"sorted", "min", "max", "sum"})
 _OF_TEXT = frozenset({"str", "text", "base64", "url_encode", "crlf", "unescape", "unique_key"})
@@ -49,10 +57,18 @@ _OF_TEXT = frozenset({"str", "text", "base64", "url_encode", "crlf", "unescape",
 _FORMS = frozenset({"form", "multipart"})
 """The functions that use each field of their arguments as text."""
 _ENDS = {"first": 0, "last": -1}
+_NOT_REPLACED = (NoColumn, WrongItems, Incomparable, BodyUndecodable, Undecided)
+"""The errors that `or` does not hide."""
 _FIXES = {
     "records": "name a field, as in `sorted(rows by id)` or `max(rows.id)`",
     "strings": "convert them with `int` or `float` where they are read",
 }
+
+
+class PathAddress(Expr):
+    """The base of the address that planc puts before a path. It reads as the nodes after `on`."""
+
+    __slots__ = ()
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -65,11 +81,19 @@ class Text(Expr):
         return "".join(inserted_text(piece, scope) for piece in self.pieces)
 
     def describe(self) -> str:
+        if self.pieces and isinstance(address := self.pieces[0], PathAddress):
+            return f"{Text(self.pieces[1:]).describe()} on {address.describe()}"
         inner = (p if isinstance(p, str) else "{" + describe(p) + "}" for p in self.pieces)
         return '"' + "".join(inner) + '"'
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(*self.pieces)
+
+
+def named(expression: Any, name: str, scope: Scope) -> NamedValue:
+    """Return the present value of an expression, for an expression that reads it several times."""
+    found = held_of(expression, scope)
+    return NamedValue(found, name, **origin_of(expression, found, scope))
 
 
 async def _fetch_if(is_needed: Callable[[], bool], part: Any, scope: Scope) -> None:
@@ -92,10 +116,7 @@ class Chain(Expr):
     terms: tuple[Any, ...]
 
     def value(self, scope: Scope) -> bool:
-        operands = (
-            NamedValue(value_of(each, scope), operand(each, Binding.SUM))
-            for each in self.terms[::2]
-        )
+        operands = (named(each, operand(each, Binding.SUM), scope) for each in self.terms[::2])
         return all(
             Binary(symbol.removeprefix("not "), *sides).value(scope) != symbol.startswith("not ")
             for symbol, sides in zip(self.terms[1::2], pairwise(operands), strict=True)
@@ -153,13 +174,34 @@ class Either(Both):
     deciding = True
 
     def value(self, scope: Scope) -> bool:
-        return either_is(True, self.left, self.right, scope)
+        return either_is(True, self._left_or_false(scope), self.right, scope)
+
+    def _left_or_false(self, scope: Scope) -> Any:
+        """`or` replaces a missing value. A comparison of one stays undecided."""
+        left = self.left
+        if not isinstance(left, Field | Var | NamedValue) and not _is_selection(left):
+            return left
+        try:
+            return named(left.for_presence_test(), describe(left), scope)
+        except (*_NOT_REPLACED, NodeDown):
+            return left
+        except Missing as missing:
+            scope.replaced.append(missing)
+            return False
+
+    async def prefetch(self, scope: Scope) -> None:
+        await prefetch(self.left, scope)
+        await _fetch_if(lambda: not is_true(self._left_or_false(scope), scope), self.right, scope)
 
     def binding(self) -> Binding:
         return Binding.OR
 
     def describe(self) -> str:
         return f"{operand(self.left, Binding.OR)} or {operand(self.right, Binding.OR)}"
+
+
+def _is_selection(part: Any) -> bool:
+    return isinstance(part, Call) and part.name in (*_ENDS, ".get")
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -194,7 +236,7 @@ class OrNone(Expr):
     def value(self, scope: Scope) -> Any:
         try:
             return value_of(self.inner, scope)
-        except NoColumn, WrongItems, Incomparable, BodyUndecodable, Undecided:
+        except _NOT_REPLACED:
             raise
         except Missing as missing:
             scope.replaced.append(missing)
@@ -224,8 +266,8 @@ class OrElse(OrNone):
 
     def value(self, scope: Scope) -> Any:
         found = OrNone.value(self, scope)
-        if found is False and isinstance(self.default, Expr):
-            return self.default.value(scope) is True
+        if found is False:
+            return value_of(self.default, scope) is True
         return value_of(self.default, scope) if found is None else found
 
     async def prefetch(self, scope: Scope) -> None:
@@ -259,6 +301,9 @@ class IfElse(Expr):
         holds = is_true(self.condition, scope)
         return value_of(self.then if holds else self.otherwise, scope)
 
+    def held(self, scope: Scope) -> Any:
+        return held_of(self.then if is_true(self.condition, scope) else self.otherwise, scope)
+
     async def prefetch(self, scope: Scope) -> None:
         await prefetch(self.condition, scope)
         await _fetch_if(lambda: is_true(self.condition, scope), self.then, scope)
@@ -287,8 +332,8 @@ class Record(Expr):
 
     fields: Mapping[str, Any]
 
-    def value(self, scope: Scope) -> dict[str, Any]:
-        return {key: deep_value(item, scope) for key, item in self.fields.items()}
+    def value(self, scope: Scope) -> Any:
+        return holding({key: _deep_held(item, scope) for key, item in self.fields.items()})
 
     def cell_texts(self, scope: Scope) -> Any:
         return cell_texts_of(self.fields, scope)
@@ -306,9 +351,9 @@ class ComputedRecord(Expr):
 
     fields: Mapping[Any, Any]
 
-    def value(self, scope: Scope) -> dict[str, Any]:
-        values = [deep_value(item, scope) for item in self.fields.values()]
-        return dict(zip(distinct_names(self.fields, scope), values, strict=True))
+    def value(self, scope: Scope) -> Any:
+        values = [_deep_held(item, scope) for item in self.fields.values()]
+        return holding(dict(zip(distinct_names(self.fields, scope), values, strict=True)))
 
     def cell_texts(self, scope: Scope) -> Any:
         texts = cell_texts_of(list(self.fields.values()), scope)
@@ -346,7 +391,7 @@ class Items(Expr):
     members: tuple[Any, ...]
 
     def value(self, scope: Scope) -> Any:
-        return flat([deep_value(item, scope) for item in self.members])
+        return flat(holding([_deep_held(item, scope) for item in self.members]))
 
     def cell_texts(self, scope: Scope) -> Any:
         return cell_texts_of(self.members, scope)
@@ -389,24 +434,40 @@ class Call(Expr):
     wants_scope: bool = False
 
     def value(self, scope: Scope) -> Any:
+        return value_of(self.held(scope), scope)
+
+    def held(self, scope: Scope) -> Any:
         values = [self._argument(argument, scope) for argument in self.arguments]
         if self.name not in LIST_CONDITIONS:
+            for argument, value in zip(self.arguments, values, strict=True):
+                require_complete(value, argument, scope)
+            if self.name == "count" and self.function is len:
+                require_no_conditions(self.arguments[0], values[0], scope)
             return self._apply(values, scope)
         argument, items = self.arguments[0], values[0]
         checked = checked_list(self.name, argument, items, scope) if scope.strict_types else items
         result = self._apply([checked], scope)
-        require_each_node(self.name, result, argument, items, scope)
+        # The running nodes alone can show that one holds, or that not all do.
+        if result is not (self.name == "any"):
+            require_complete(items, argument, scope)
         return result
 
     def _apply(self, values: list[Any], scope: Scope) -> Any:
         try:
             return self.function(scope, *values) if self.wants_scope else self.function(*values)
+        except WrongType as error:
+            raise self._type_error(error.message, values, scope) from None
         except (TypeError, ValueError, KeyError, IndexError, ArithmeticError) as error:
             if isinstance(error, TypeError) and (kind := self._kind_of_wrong_items(values)):
                 message = f"`{self.describe()}` is not defined for {kind}: {show(values[0])}"
                 raise WrongItems(message, help=_FIXES[kind]) from None
-            shown = ", ".join(map(show, values))
-            raise Missing(f"{self.name}({shown}) has no value: {error}") from None
+            message = f"{self.describe()} has no value for {', '.join(map(show, values))}: {error}"
+            if is_type_error(error, values, scope):
+                raise self._type_error(message, values, scope) from None
+            raise Missing(message) from None
+
+    def _type_error(self, message: str, values: list[Any], scope: Scope) -> Incomparable:
+        return type_error(message, scope, *zip(self.arguments, values, strict=True))
 
     def _argument(self, argument: Any, scope: Scope) -> Any:
         if self.name in _FORMS:
@@ -442,6 +503,10 @@ class Call(Expr):
             yield from Expr.witness(self, scope)
             return
         yield f"{line}: {', '.join(inner)}" if inner != [""] else line
+
+
+def _deep_held(thing: Any, scope: Scope) -> Any:
+    return held_of(thing, scope) if isinstance(thing, Expr) else deep_value(thing, scope)
 
 
 def deep_value(thing: Any, scope: Scope) -> Any:

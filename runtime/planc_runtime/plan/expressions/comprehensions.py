@@ -4,7 +4,6 @@ In the short form `all(found.name == "red")`, the first list that the condition 
 each of its items in turn.
 """
 
-import itertools
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, fields, is_dataclass, replace
@@ -29,19 +28,25 @@ from planc_runtime.plan.expressions.expr import (
     NamedValue,
     Var,
     describe,
+    held_of,
     only_expressions,
     operand,
     prefetch,
+    require_complete,
     subexpressions,
     value_of,
 )
 from planc_runtime.plan.values.comparisons import LONG_LIST, with_type
 from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, WrongType
+from planc_runtime.plan.values.evaluation_meter import Meter
 from planc_runtime.plan.values.nodeset import Each, FilteredOut, NodeSet, Requests, flat
+from planc_runtime.plan.values.ranges import Range
+from planc_runtime.plan.values.responses import Holding, holding, opened
 from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.sources import Source
 from planc_runtime.plan.values.value_formatting import show
-from planc_runtime.plan.values.value_range_checks import check_limit, is_lazy, size_of
-from planc_vocabulary.limits import CONSTANT_SIZE, REPEATS
+from planc_runtime.plan.values.value_range_checks import check_limit, size_of
+from planc_vocabulary.limits import CONSTANT_SIZE
 lazy from planc_runtime.plan.expressions import earlier_rounds
 lazy from planc_runtime.plan.expressions.loop_analysis import (
     invariants,
@@ -50,6 +55,7 @@ lazy from planc_runtime.plan.expressions.loop_analysis import (
 )
 lazy from planc_runtime.plan.expressions.loop_items import loop_items
 lazy from planc_runtime.plan.expressions.truth import Truths, is_true
+lazy from planc_runtime.plan.expressions.type_errors import source_of
 lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 lazy from planc_runtime.plan.values.list_index import without_unequal
 
@@ -60,17 +66,22 @@ _FUNCTIONS: Mapping[str, Callable[[Any], Any]] = {"all": all, "any": any, "count
 _DECIDING = {"all": False, "any": True}
 _OPERATORS = (Binary, Both, Chain, Negate, OrNone, IfElse, Text)
 _SHOWN_ITEMS = 3
-_ROUNDS = "rounds of comprehensions"
-"""The hidden name of the counter that nested comprehensions share."""
-
-
-_OF_VIEW = "item of a view"
-"""The hidden name that is true in the rounds of an outermost loop over a lazy list."""
+_METER = "meter of comprehensions"
+"""The hidden name of the `Meter` that nested comprehensions share."""
 
 
 def _hidden(name: str) -> str:
     """Keep an item from hiding a name that the value of a `let` or an argument reads."""
     return f"item {name}"
+
+
+def _source_name(name: str) -> str:
+    return f"source of {name}"
+
+
+def with_source(scope: Scope, loop: Loop, source: Source) -> Scope:
+    """Return a scope that knows who has chosen the types of a loop's items."""
+    return replace(scope, names={**scope.names, _source_name(loop.name): source})
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -80,9 +91,16 @@ class Item(Expr):
     name: str
 
     def value(self, scope: Scope) -> Any:
+        return value_of(self.held(scope), scope)
+
+    def held(self, scope: Scope) -> Any:
         if _hidden(self.name) not in scope.names:
             raise Missing(f"there is no {self.name} here")
         return scope.names[_hidden(self.name)]
+
+    def source(self, scope: Scope) -> Source:
+        found: Source = scope.names.get(_source_name(self.name), Source.PLAN)
+        return found
 
     def describe(self) -> str:
         return self.name
@@ -90,7 +108,7 @@ class Item(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Unpacked(Expr):
-    """One of several names after `for`."""
+    """One of several names after `for` or `let`."""
 
     name: str
     whole: Any
@@ -98,13 +116,16 @@ class Unpacked(Expr):
     of: int
 
     def value(self, scope: Scope) -> Any:
+        return value_of(self.held(scope), scope)
+
+    def held(self, scope: Scope) -> Any:
         whole = value_of(self.whole, scope)
-        parts = loop_items(whole) if isinstance(whole, list | tuple | NodeSet) else ()
+        require_complete(whole, self.whole, scope)
+        parts = loop_items(whole) if isinstance(whole, list | tuple | NodeSet | Range) else ()
         if len(parts) != self.of:
-            raise WrongType(
-                f"`{self.name}` is one of {self.of} names, but the item is {with_type(whole)}; "
-                "a record gives pairs with `.items()`"
-            )
+            advice = "; a record gives pairs with `.items()`" if isinstance(whole, str) else ""
+            message = f"`{self.name}` is one of {self.of} names, but they take {with_type(whole)}"
+            raise WrongType(message + advice)
         return parts[self.position]
 
     def describe(self) -> str:
@@ -162,10 +183,14 @@ class Comprehension(Expr):
     def value(self, scope: Scope) -> Any:
         entries = self.evaluated(Comprehension._entries, scope, self._earlier)
         if self.key is not None:
-            return dict(entries)
+            return holding(dict(entries))
         if isinstance(entries, Each) and entries.left_out:
             return entries
-        return FilteredOut() if not entries and self.sees_items(scope) else flat(list(entries))
+        return (
+            FilteredOut()
+            if not entries and self.sees_items(scope)
+            else flat(holding(list(entries)))
+        )
 
     def sees_items(self, scope: Scope) -> bool:
         """Return whether some item reaches a filter, or else the expression before `for`."""
@@ -181,12 +206,13 @@ class Comprehension(Expr):
         deciding: bool | None = None,
     ) -> list[Any]:
         """Apply `evaluate`, but only to the new items if an outermost loop is over requests."""
-        if _ROUNDS in scope.names or id(self) in scope.readings:
+        if _METER in scope.names or id(self) in scope.readings:
             return evaluate(self, scope)
         first, *others = self.loops
 
         def of(items: Any) -> list[Any]:
-            loop = first._replace(values=NamedValue(items, describe(first.values)))
+            source = source_of(first.values, scope)
+            loop = first._replace(values=NamedValue(items, describe(first.values), source=source))
             return evaluate(replace(self, loops=(loop, *others)), scope)
 
         try:
@@ -195,15 +221,17 @@ class Comprehension(Expr):
             return evaluate(self, scope)
         if not isinstance(items, Requests):
             return of(items)
-        rounds = earlier.setdefault(
-            (scope.strict_types, scope.responder), earlier_rounds.EarlierRounds()
-        )
+        # The times of the requests change when another run begins.
+        key = scope.strict_types, scope.origin()
+        rounds = earlier.setdefault(key, earlier_rounds.EarlierRounds())
         if (inputs := named_inputs(self)) is None or not rounds.is_valid_for(inputs):
             return of(items)
         return rounds.results(items, of, deciding)
 
     def _entries(self, scope: Scope) -> Each:
         values, size = [], 1
+        # A filter builds nothing that its list does not have already.
+        is_filter = isinstance(self.item, Item) and len(self.loops) == 1
         left_out: tuple[str, ...] = ()
         for each in self.rounds(scope, self.item if self.is_summed else None):
             if isinstance(each, _LeftOut):
@@ -212,17 +240,17 @@ class Comprehension(Expr):
             if each.error is not None:
                 raise each.error
             values.append(self._entry(each.scope))
-            if isinstance(values[-1], list | dict) or not each.scope.names[_OF_VIEW]:
+            if isinstance(values[-1], list | dict | str) and not is_filter:
                 size = check_limit(CONSTANT_SIZE, size + size_of(values[-1]))
         return Each(values, left_out)
 
     def _entry(self, scope: Scope) -> Any:
         if self.key is None:
-            return value_of(self.item, scope)
+            return held_of(self.item, scope)
         key = self.key.value(scope)
         if isinstance(key, list | tuple | Mapping | NodeSet):
             raise WrongType(f"`{self.key.describe()}` is {with_type(key)}, which names no field")
-        return key, value_of(self.item, scope)
+        return key, held_of(self.item, scope)
 
     async def prefetch(self, scope: Scope) -> None:
         """Run the loops now if they fetch values, because each round has its own."""
@@ -253,11 +281,11 @@ class Comprehension(Expr):
             yield from (_Needed(each, scope) for each in only_expressions(self.key, self.item))
             yield _Round(scope)
             return
-        loop, counter = loops[0], scope.names.get(_ROUNDS) or itertools.count(1)
+        loop, meter = loops[0], scope.names.get(_METER) or Meter(self.describe)
         yield _Needed(loop.values, scope)
         try:
             values = value_of(loop.values, scope)
-            items = values if isinstance(values, list) else loop_items(values)
+            items = opened(values) if isinstance(values, list) else loop_items(values)
         except Missing as missing:
             yield _Round(scope, missing)
             return
@@ -265,19 +293,17 @@ class Comprehension(Expr):
             yield _LeftOut(values.left_out)
         if (loop.conditions and items) or isinstance(values, FilteredOut):
             yield _Filtering()
-        is_of_view = is_lazy(items) and _ROUNDS not in scope.names
+        scope = with_source(scope, loop, source_of(loop.values, scope))
         # Rounds that fetch values share nothing, because time passes between them.
         if len(items) >= LONG_LIST and not own_readings:
             scope = self._with_invariants(scope, len(self.loops) - len(loops))
             filters = loop.conditions or ([wanted] if len(loops) == 1 else [None])
             # An index pays only for a loop that is repeated.
-            if _ROUNDS in scope.names and isinstance(values, list):
+            if _METER in scope.names and isinstance(values, list) and items is values:
                 items = _selected(values, loop, filters[0], scope)
         for item in items:
-            if not is_of_view:
-                check_limit(REPEATS, next(counter))
-            hidden = {_hidden(loop.name): item, _ROUNDS: counter, _OF_VIEW: is_of_view}
-            names = {**scope.names, **hidden}
+            meter.tick()
+            names = {**scope.names, _hidden(loop.name): item, _METER: meter}
             own = replace(scope, names=names, readings={} if own_readings else scope.readings)
             for condition in loop.conditions:
                 yield _Needed(condition, own)
@@ -300,7 +326,8 @@ class Comprehension(Expr):
     def items_in(self, scope: Scope) -> dict[str, Any]:
         """Return the items of a round by their names."""
         names = (loop.name for loop in self.loops)
-        return {name: scope.names[_hidden(name)] for name in names if _hidden(name) in scope.names}
+        items = {name: scope.names[_hidden(name)] for name in names if _hidden(name) in scope.names}
+        return dict(holding(items))
 
     def describe(self) -> str:
         inside = " ".join([self.item.describe(), *(loop.describe() for loop in self.loops)])
@@ -421,7 +448,7 @@ class ForEachItem(Expr):
             return self.condition
         subject, items = self._subject(scope)
         name = subject.describe()
-        values = Loop(name, NamedValue(items, name), ())
+        values = Loop(name, NamedValue(items, name, source=source_of(subject, scope)), ())
         return Comprehension(_with_name_for(subject, self.condition), (values,))
 
     def _subject(self, scope: Scope) -> tuple[Expr, Sequence[Any]]:
@@ -484,6 +511,8 @@ def _list_in_path(path: Field, scope: Scope) -> Expr | None:
         return None  # A call that has failed has no value, but it has `json`.
     if items is None:
         return None
+    if isinstance(items, Holding):
+        return owner
     if isinstance(items, Requests) and not isinstance(owner, NamedValue | Var):
         return owner
     try:

@@ -5,7 +5,7 @@ loop that never runs its body. A filter that matches nothing has seen its items,
 """
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.plan.expressions.call_conditions import CallCondition
@@ -15,7 +15,6 @@ from planc_runtime.plan.expressions.truth import QUANTIFIERS, is_true
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.nodeset import FilteredOut
 from planc_runtime.plan.values.scope import Scope, vacuous_name
-lazy from planc_runtime.plan.expressions.call_results import OnEachNode
 lazy from planc_runtime.plan.expressions.comprehensions import ForEachItem
 
 
@@ -80,9 +79,6 @@ def _vacuous_part(condition: Any, scope: Scope) -> str:
             return vacuous_part(condition.has, condition.response_scope(scope))
         case Call() if _is_quantifier(condition):
             return _of_quantifier(condition, scope)
-        case OnEachNode():
-            scopes = (replace(scope, responder=node) for node in condition.nodes)
-            return _unless_one_counts(vacuous_part(condition.condition, each) for each in scopes)
     return ""
 
 

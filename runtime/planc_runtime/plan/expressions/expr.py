@@ -22,20 +22,31 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.values.ambiguous_names import IS_KEY
 from planc_runtime.plan.values.cell_texts import CELL_TEXTS, texts_at
-from planc_runtime.plan.values.comparisons import LENIENT, STRICT, InvalidComparison, TypeMismatch
+from planc_runtime.plan.values.comparisons import (
+    LENIENT,
+    STRICT,
+    InvalidComparison,
+    TypeMismatch,
+    occurrences,
+)
 from planc_runtime.plan.values.evaluation_errors import (
     Incomparable,
     Missing,
+    NodeDown,
     NotObserved,
-    WrongType,
 )
+from planc_runtime.plan.values.instants import Instant, with_instants
 from planc_runtime.plan.values.nodeset import Each, NodeSet, TestedName, field_of
+from planc_runtime.plan.values.responses import Holding, NoValue, Response, holding, opened
 from planc_runtime.plan.values.scope import Scope, response_name
+from planc_runtime.plan.values.sources import Source
 from planc_runtime.plan.values.value_formatting import show
 from planc_runtime.plan.values.value_range_checks import check_limit
+from planc_runtime.plan.values.value_sets import ValueSet
 from planc_vocabulary import decimals
 from planc_vocabulary.limits import CONSTANT_SIZE, DIGITS, VALUE_SIZE
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
+lazy from planc_runtime.plan.expressions.type_errors import comparison_error, type_error
 
 
 class Binding(IntEnum):
@@ -65,6 +76,10 @@ class Expr:
     def value(self, scope: Scope) -> Any:
         """Return the value. Raises Missing if an operand has no value."""
         raise NotImplementedError
+
+    def held(self, scope: Scope) -> Any:
+        """Like `value`, but the result of a call stays whole, for a name or a list to keep."""
+        return self.value(scope)
 
     def describe(self) -> str:
         """Return the expression in plan syntax."""
@@ -168,11 +183,35 @@ def value_of(thing: Any, scope: Scope) -> Any:
     """Evaluate an expression. Any other object is returned unchanged."""
     if not isinstance(thing, Expr):
         return thing
-    if scope.invariants is None or (kept := scope.invariants.get(id(thing))) is None:
+    if scope.invariants is None or id(thing) not in scope.invariants:
         return thing.value(scope)
+    found = held_of(thing, scope)
+    return found.value(scope) if isinstance(found, CallResult) else found
+
+
+def held_of(thing: Any, scope: Scope) -> Any:
+    """Like `value_of`, but with `Expr.held`."""
+    if not isinstance(thing, Expr):
+        return thing
+    if scope.invariants is None or (kept := scope.invariants.get(id(thing))) is None:
+        return thing.held(scope)
     if not kept:
-        kept.append(thing.value(scope))
+        kept.append(thing.held(scope))
     return kept[0]
+
+
+def require_complete(value: Any, expression: Any, scope: Scope) -> None:
+    """Raise NodeDown if a list lacks the value of a node that is down."""
+    if isinstance(value, Each) and value.left_out and not scope.omits_down_nodes:
+        raise NodeDown(
+            f"{describe_left_out(expression, value)}; write `running(...)` for the other nodes",
+            nodes=value.left_out,
+        )
+
+
+def describe_left_out(expression: Any, values: Each) -> str:
+    verb = "is" if len(values.left_out) == 1 else "are"
+    return f"{describe(expression)} lacks {', '.join(values.left_out)}, which {verb} down"
 
 
 def cell_texts_of(thing: Any, scope: Scope) -> Any:
@@ -306,23 +345,29 @@ class NamedValue(Expr):
     location: SourceLocation | None = None
     quotes: tuple[Quote, ...] = field(default=(), kw_only=True, repr=False)
     """The requests from whose responses the value comes."""
+    source: Source = field(default=Source.PLAN, kw_only=True, repr=False)
+    is_shaped: bool = field(default=False, kw_only=True, repr=False)
+    """Whether it is a list or a record that the plan has built. See `type_errors`."""
 
     def value(self, scope: Scope) -> Any:
         return value_of(self.known, scope)
+
+    def held(self, scope: Scope) -> Any:
+        return self.known.held(scope) if isinstance(self.known, NamedValue) else self.value(scope)
 
     def cell_texts(self, scope: Scope) -> Any:
         return self.known.cell_texts(scope) if isinstance(self.known, Expr) else None
 
     def describe(self) -> str:
         found = self.name or (self.location and assigned_name(self.location))
-        return found or ("the reply" if self.location else show(self.known))
+        return found or ("the reply" if self.location else describe(self.known))
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.known)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class CallResult(NamedValue):
+class CallResult(NamedValue, Response):
     """The result of a call: its return value and its metadata."""
 
     metadata: Mapping[str, Any] = field(default_factory=dict)
@@ -339,6 +384,15 @@ class CallResult(NamedValue):
         if not self._has_value:
             raise failed_call(self.call, self.metadata)
         return value_of(self.known, scope)
+
+    def held(self, scope: Scope) -> Any:
+        return self
+
+    def as_item(self) -> Any:
+        try:
+            return self.value(Scope())
+        except Missing as missing:
+            return NoValue(missing)
 
     def part(self, key: Any, scope: Scope) -> Any:
         """Return a field of the value, or else of the metadata. `latency` is always planc's."""
@@ -373,6 +427,10 @@ class Var(Expr):
             raise Missing(f"there is no {self.name} here")
         return value_of(scope.names[self.name], scope)
 
+    def held(self, scope: Scope) -> Any:
+        named = scope.names.get(self.name)
+        return named.held(scope) if isinstance(named, Expr) else self.value(scope)
+
     def cell_texts(self, scope: Scope) -> Any:
         if isinstance(named := scope.names.get(self.name), Expr):
             return named.cell_texts(scope)
@@ -396,16 +454,20 @@ class Field(Expr):
     """Match it with `key=str("name")`, because comparing a computed key builds an expression."""
 
     def value(self, scope: Scope) -> Any:
+        return value_of(self.held(scope), scope)
+
+    def held(self, scope: Scope) -> Any:
         owner, key = self.owner, value_of(self.key, scope)
-        if isinstance(owner, CallResult):
-            return _of_result(owner, key, partial(owner.part, key, scope), scope)
         if isinstance(owner, Var) and (response := owner.response(scope)):
             return _of_result(
                 owner, key, partial(_part_in_flow, owner, key, response, scope), scope
             )
-        found = value_of(owner, scope)
+        found = held_of(owner, scope)
+        if not isinstance(key, str):
+            # The positions of the other values would not be those of their nodes.
+            require_complete(found, owner, scope)
         try:
-            return value_of(field_of(found, key), scope)
+            return field_with_responses(found, key, scope)
         except Missing as missing:
             if isinstance(missing, NotObserved) or not _is_node_status(owner, scope):
                 raise
@@ -425,6 +487,17 @@ class Field(Expr):
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.owner, self.key)
+
+
+def field_with_responses(owner: Any, key: Any, scope: Scope) -> Any:
+    """Like `field_of`, for an owner that may be a response or hold some."""
+    if isinstance(owner, CallResult):
+        return _of_result(owner, key, partial(owner.part, key, scope), scope)
+    if isinstance(owner, Holding) and isinstance(owner, list) and isinstance(key, str):
+        fields = [field_with_responses(each, key, scope) for each in owner.held]
+        return holding(Each(fields) if isinstance(owner, Each) else fields)
+    found = field_of(opened(owner), key)
+    return found if isinstance(found, CallResult) else value_of(found, scope)
 
 
 def failed_call(call: str, response: Mapping[str, Any]) -> Missing:
@@ -480,10 +553,20 @@ class ErrorExpr(Expr):
 
 
 def _add(left: Any, right: Any) -> Any:
+    if type(left) is ValueSet or type(right) is ValueSet:
+        raise TypeError("sets combine with `.union()`")
     # A plan's Python may return a list as a tuple.
     if isinstance(left, list | tuple) and isinstance(right, list | tuple):
+        if isinstance(left, Holding) or isinstance(right, Holding):
+            return holding([*opened(left), *opened(right)])
         return [*left, *right]
     return decimals.add(left, right)
+
+
+def _subtract(left: Any, right: Any) -> Any:
+    if isinstance(left, ValueSet) and isinstance(right, ValueSet):
+        return ValueSet(each for each in left if not occurrences(right, each))
+    return decimals.subtract(left, right)
 
 
 def _multiply(left: Any, right: Any) -> Any:
@@ -512,7 +595,7 @@ def _power(base: Any, exponent: Any) -> Any:
 BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
     **LENIENT,
     "+": _add,
-    "-": decimals.subtract,
+    "-": _subtract,
     "*": _multiply,
     "/": decimals.divide,
     "//": decimals.floor_divide,
@@ -540,6 +623,13 @@ def _of_only_node(symbol: str, left: Any, right: Any) -> tuple[Any, Any]:
         lone(left, right, is_searched=symbol == "contains"),
         lone(right, left, is_searched=symbol == "in"),
     )
+
+
+def is_type_error(error: Exception, operands: Iterable[Any], scope: Scope) -> bool:
+    """Return whether an operation has failed for its types. A `none` may yet become a value."""
+    items = [*(each if isinstance(each, list) else (each,)) for each in operands]
+    has_gap = any(each is None or isinstance(each, NoValue) for each in items)
+    return isinstance(error, TypeError) and scope.strict_types and not has_gap
 
 
 class GrowingText:
@@ -570,16 +660,32 @@ class Binary(Expr):
         return self.applied(value_of(self.left, scope), value_of(self.right, scope), scope)
 
     def applied(self, left: Any, right: Any, scope: Scope) -> Any:
-        if isinstance(left, Each) or isinstance(right, Each):
-            left, right = _of_only_node(self.symbol, left, right)
+        if not (isinstance(left, Each) or isinstance(right, Each)):
+            return self._result(left, right, scope)
+        result = self._result(*_of_only_node(self.symbol, left, right), scope)
+        # A search that has succeeded does not depend on the nodes that are down.
+        if not (result is True and self.symbol in _SEARCHES):
+            require_complete(left, self.left, scope)
+            require_complete(right, self.right, scope)
+        return result
+
+    def _result(self, left: Any, right: Any, scope: Scope) -> Any:
+        apply = (_STRICT_BINARY if scope.strict_types else BINARY)[self.symbol]
         try:
-            return (_STRICT_BINARY if scope.strict_types else BINARY)[self.symbol](left, right)
+            if isinstance(left, Instant) or isinstance(right, Instant):
+                return with_instants(self.symbol, apply, left, right)
+            return apply(left, right)
+        except TypeMismatch as error:
+            blame = type_error if self.symbol in _SEARCHES else comparison_error
+            message = f"`{self.describe()}` {error}"
+            raise blame(message, scope, (self.left, left), (self.right, right)) from None
         except InvalidComparison as error:
-            kind = WrongType if isinstance(error, TypeMismatch) else Incomparable
-            raise kind(f"`{self.describe()}` {error}") from None
+            raise Incomparable(f"`{self.describe()}` {error}") from None
         except (TypeError, ArithmeticError) as error:
-            shown = f"{show(left)} {self.symbol} {show(right)}"
-            raise Missing(f"{shown} has no value: {error}") from None
+            message = f"{show(left)} {self.symbol} {show(right)} has no value: {error}"
+            if is_type_error(error, (left, right), scope):
+                raise type_error(message, scope, (self.left, left), (self.right, right)) from None
+            raise Missing(message) from None
 
     def cell_texts(self, scope: Scope) -> Any:
         if self.symbol != "+":

@@ -61,6 +61,14 @@ def _named(name: str, source: Any, scope: Scope) -> NodeSet:
     )
 
 
+def two_readings(target: Any, nodes: Any) -> NotNodes:
+    """Return the error for several nodes after the `on` of a request."""
+    return NotNodes(
+        f"`on {describe(target)}` could mean one of {show(nodes)}, or each of them",
+        help="write `on all of` for each node, or `on any 1 of` for one",
+    )
+
+
 def is_mock(value: Any) -> bool:
     return getattr(value, "is_mock", False) is True
 

@@ -14,6 +14,7 @@ from planc_runtime.plan.expressions.compound_expr import deep_value
 from planc_runtime.plan.expressions.written_cells import inserted_text
 from planc_runtime.plan.functions.builtin_functions import reads_cookie
 from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.instants import Instant
 from planc_runtime.plan.values.nodeset import Requests
 from planc_runtime.plan.values.scope import Scope
 
@@ -26,21 +27,24 @@ class SentRequests(Sequence[Any], Requests):  # type: ignore[misc, metaclass]
 
     is_lazy = True
 
-    def __init__(self, client: Client | None, operations: Sequence[Operation]) -> None:
+    def __init__(
+        self, client: Client | None, operations: Sequence[Operation], origin: float
+    ) -> None:
         self._client = client
+        self._origin = origin
         self.operations = operations
 
     def __len__(self) -> int:
         return len(self.operations)
 
     def __iter__(self) -> Iterator[Any]:
-        return (_Record(self._client, each) for each in self.operations)
+        return (_Record(self._client, each, self._origin) for each in self.operations)
 
     def __getitem__(self, index: Any) -> Any:
         found = self.operations[index]
         if isinstance(index, slice):
-            return SentRequests(self._client, found)
-        return _Record(self._client, found)
+            return SentRequests(self._client, found, self._origin)
+        return _Record(self._client, found, self._origin)
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, list) and len(self) == len(other) and list(self) == list(other)
@@ -68,7 +72,9 @@ class RequestCollector:
         self._in_flight: dict[int, Operation] = {}
         """The originals by their position. A value of the plan never changes, so it has copies."""
 
-    def requests(self, runs: Sequence[Workload], history: Sequence[Operation]) -> SentRequests:
+    def requests(
+        self, runs: Sequence[Workload], history: Sequence[Operation], origin: float = 0.0
+    ) -> SentRequests:
         """A flow is no request, but each of its calls is one.
 
         The history does not say which client has sent a request, if the runs had different ones.
@@ -87,7 +93,7 @@ class RequestCollector:
                 self._own.append(copy(each) if each.ended < 0 else each)
         self._seen, self._last_seen = len(history), history[-1] if history else None
         clients = {each.client for each in runs if each.name == self._workload}
-        return SentRequests(clients.pop() if len(clients) == 1 else None, list(self._own))
+        return SentRequests(clients.pop() if len(clients) == 1 else None, list(self._own), origin)
 
 
 class _Record(dict[str, Any]):
@@ -95,13 +101,13 @@ class _Record(dict[str, Any]):
 
     __slots__ = ("_declared",)
 
-    def __init__(self, client: Client | None, operation: Operation) -> None:
+    def __init__(self, client: Client | None, operation: Operation, origin: float) -> None:
         super().__init__(
             operation=operation.f,
             outcome=operation.outcome.value,
             error=operation.error,
             node=operation.display_node,
-            at=operation.invoked,
+            at=Instant.of(operation.invoked, origin),
             latency=operation.latency,
             arguments=list(operation.args),
             value=operation.value,

@@ -18,20 +18,24 @@ from planc_runtime.plan.expressions.expr import (
     Probe,
     Var,
     describe,
+    field_with_responses,
     only_expressions,
+    require_complete,
     subexpressions,
     value_of,
 )
 from planc_runtime.plan.expressions.node_targets import AsNodes, nodes_in, with_port
 from planc_runtime.plan.values.comparisons import InvalidComparison, NodeTexts, equal
-from planc_runtime.plan.values.evaluation_errors import Missing, WrongType
-from planc_runtime.plan.values.nodeset import Each, NodeSet, NodeView, Records, field_of, flat
+from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import Each, NodeSet, NodeView, Records, flat
 from planc_runtime.plan.values.patterns import python_pattern
+from planc_runtime.plan.values.responses import holding, opened
 from planc_runtime.plan.values.scope import COOKIE_JAR, Scope
 from planc_runtime.plan.values.value_formatting import as_text, show
 from planc_vocabulary.decimals import add, parse_decimal, plain_number, total
 from planc_vocabulary.port_selection import port_number
 lazy from planc_runtime.interfaces.unit_formatting import show_literal
+lazy from planc_runtime.plan.expressions.type_errors import type_error
 lazy from planc_runtime.plan.functions.dates import date_after
 lazy from planc_runtime.plan.html.elements import Document
 lazy from planc_runtime.plan.html.escapes import unescaped, with_crlf
@@ -79,7 +83,7 @@ def _element_at(position: int) -> Callable[[Any], Any]:
     def of(values: Any) -> Any:
         if not len(values):
             raise Missing("the list is empty")
-        return values[position]
+        return opened(values)[position]
 
     return of
 
@@ -250,17 +254,24 @@ class SortedBy(Expr):
 
     def value(self, scope: Scope) -> Any:
         records = value_of(self.records, scope)
+        require_complete(records, self.records, scope)
         if isinstance(records, NodeSet):
             return flat(list(replace(self, records=records.one_by_one()).value(scope)))
         if not isinstance(records, list | tuple):
-            raise WrongType(f"`{self.describe()}` needs a list, but got {show(records)}")
+            message = f"`{self.describe()}` needs a list, but got {show(records)}"
+            raise type_error(message, scope, (self.records, records))
         reverse = bool(value_of(self.reverse, scope))
+
+        def key(record: Any) -> Any:
+            return value_of(field_with_responses(record, self.by, scope), scope)
+
         try:
-            ordered = sorted(records, key=lambda each: field_of(each, self.by), reverse=reverse)
+            ordered = sorted(opened(records), key=key, reverse=reverse)
         except TypeError:
-            values = show([field_of(each, self.by) for each in records])
-            raise WrongType(f"`{self.describe()}` cannot order the values {values}") from None
-        return Records(ordered)
+            values = show([*map(key, opened(records))])
+            message = f"`{self.describe()}` cannot order the values {values}"
+            raise type_error(message, scope, (self.records, records)) from None
+        return holding(Records(ordered))
 
     def describe(self) -> str:
         reverse = "" if self.reverse is False else f", reverse = {describe(self.reverse)}"
@@ -510,6 +521,8 @@ class StatusOf(Field):
 
     def value(self, scope: Scope) -> Any:
         return Field(AsNodes(self.owner), self.key).value(scope)
+
+    held = value
 
     def describe(self) -> str:
         return f"status({self.owner.describe()})"

@@ -25,6 +25,7 @@ from planc_vocabulary.scenario_facts import (
     Facts,
     Feature,
 )
+lazy from planc_vocabulary.units import parse_quantity
 
 # A name with a leading dot is a method. Any other is a function of the API.
 _EXPECTATIONS = frozenset(
@@ -174,10 +175,17 @@ def _delivery_limit(terms: Sequence[Term]) -> float:
     limits = {each: COMPUTED_LIMIT for each in terms if _measure(each) == DELIVERY_LATENCY}
     for each in terms:
         match each:
-            case Term(Form.COMPARISON, (measure, Term(value=int() | float() as limit))):
-                if measure in limits:
+            case Term(Form.COMPARISON, (measure, bound)) if measure in limits:
+                if (limit := _amount(bound)) is not None:
                     limits[measure] = limit
     return max(limits.values(), default=0.0)
+
+
+def _amount(term: Term) -> float | None:
+    """Return the value of a number, or of a quantity that is written with its unit."""
+    for written in _first_arguments([term], "quantity"):
+        return parse_quantity(written)
+    return term.value if isinstance(term.value, int | float) else None
 
 
 def result_is_assigned(depth: int) -> bool:

@@ -104,7 +104,7 @@ class RequestsOf(Expr):
         scope.system().require_declared_load()
         name, runs, history = self.workload.name, scope.names[WORKLOADS], scope.names["history"]
         collector = scope.names[COLLECTORS].setdefault(name, RequestCollector(name))
-        return collector.requests(runs, history.operations)
+        return collector.requests(runs, history.operations, scope.origin())
 
     def describe(self) -> str:
         return f"{self.workload.name}.requests"

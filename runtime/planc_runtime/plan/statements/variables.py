@@ -12,7 +12,6 @@ from typing import Any
 from planc_runtime.plan.expressions.expr import (
     ErrorExpr,
     Expr,
-    Field,
     NamedValue,
     describe,
     value_of,
@@ -48,31 +47,8 @@ class Variable(NamedValue):
         if self.has_value:
             value = plain.known
             self.growth.check(value.known if isinstance(value, WrittenValue) else value)
-        for name in ("known", "location", "quotes"):
+        for name in ("known", "location", "quotes", "source", "is_shaped"):
             object.__setattr__(self, name, getattr(plain, name))
-
-    def __getitem__(self, key: Any) -> Expr:
-        return VariableField(self, key)
-
-
-class VariableField(Field):
-    """A field of whatever a variable holds when the field is read."""
-
-    __slots__ = ()
-
-    def __getitem__(self, key: Any) -> Expr:
-        return VariableField(self, key)
-
-    def value(self, scope: Scope) -> Any:
-        return self._current().value(scope)
-
-    def _current(self) -> Expr:
-        match self.owner:
-            case VariableField() as outer:
-                return outer._current()[self.key]
-            case Variable(known=Expr() as result):
-                return result[self.key]
-        return Field(self.owner, self.key)
 
 
 class Argument(NamedValue):
@@ -95,6 +71,8 @@ class Choice(NamedValue):
             chosen[self] = super().value(scope)
         return chosen[self]
 
+    held = value
+
 
 class Once(NamedValue):
     """The use of a name in a statement, for which each `Choice` keeps its first value."""
@@ -107,6 +85,8 @@ class Once(NamedValue):
             return super().value(scope)
         finally:
             _IS_IN_STATEMENT.reset(token)
+
+    held = value
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -15,6 +15,7 @@ from planc_runtime.plan.values.nodeset import Each, NodeSet
 from planc_runtime.plan.values.patterns import python_pattern
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.value_formatting import as_text, show
+from planc_runtime.plan.values.value_sets import ValueSet
 from planc_vocabulary.decimals import plain_number
 lazy from planc_runtime.plan.values.list_index import candidates, first_candidate
 
@@ -48,7 +49,7 @@ def type_name(value: Any) -> str:
         case Mapping():
             return "a record"
         case list() | tuple():
-            return "a list"
+            return "a set" if type(value) is ValueSet else "a list"
         case NodeSet():
             return "a node" if value.single else "a list of nodes"
         case Range():
@@ -102,6 +103,10 @@ def equal(left: Any, right: Any) -> bool:
             return names[0] == names[1]
         case (bytes(), str()) | (str(), bytes()):
             return as_text(left) == as_text(right)
+        case (ValueSet(), ValueSet()):
+            return _is_subset(left, right) and len(left) == len(right)
+        case _ if ValueSet in (type(left), type(right)):
+            raise _mismatch(left, right)
         case (list() | tuple(), list() | tuple()):
             return len(left) == len(right) and _all_equal(zip(left, right, strict=True))
         case (Headers(), Mapping()) | (Mapping(), Headers()):
@@ -112,6 +117,10 @@ def equal(left: Any, right: Any) -> bool:
     if isinstance(left, bool) != isinstance(right, bool) or not _have_equality(left, right):
         raise _mismatch(left, right)
     return bool(left == right)
+
+
+def _is_subset(part: ValueSet, whole: ValueSet) -> bool:
+    return all(_any_item(whole, each, equal) for each in part)
 
 
 def _have_equality(left: Any, right: Any) -> bool:
@@ -150,7 +159,10 @@ def _ordered(compare: Comparison, left: Any, right: Any) -> bool:
         raise TypeError("none has no size")
     if isinstance(left, Each) and isinstance(right, Each) and len(left) == len(right):
         return _unanimous(map(partial(_ordered, compare), left, right, strict=False))
-    if isinstance(left, bool) != isinstance(right, bool):
+    if isinstance(left, ValueSet) and isinstance(right, ValueSet):
+        small, large = (left, right) if compare(0, 1) else (right, left)
+        return _is_subset(small, large) and compare(len(left), len(right))
+    if isinstance(left, bool) != isinstance(right, bool) or ValueSet in (type(left), type(right)):
         raise _mismatch(left, right)
     try:
         return compare(plain_number(left), plain_number(right))

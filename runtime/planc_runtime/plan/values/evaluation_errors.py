@@ -80,8 +80,8 @@ class Incomparable(Missing):
 
 
 class WrongType(Incomparable):
-    """Its values have the wrong types. The plan may be at fault, and waiting does not help."""
+    """The plan has given its values the wrong types, so waiting does not help."""
 
 
-class Disagreement(Incomparable):
-    """Nodes returned different results for one call."""
+class WrongData(Incomparable):
+    """The system has sent a value of the wrong type, which satisfies no check."""

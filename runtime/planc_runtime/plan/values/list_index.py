@@ -15,6 +15,7 @@ from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.interfaces.text_conversion import bytes_text
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.scope import RECENT_INDEXES
+from planc_runtime.plan.values.value_sets import ValueSet
 from planc_vocabulary.decimals import LongNumber, plain_number
 
 Path = tuple[Any, ...]
@@ -44,7 +45,7 @@ def _key(value: Any) -> Any:
             return int(value)
         case bytes():
             return bytes_text(value)
-        case list() | tuple():
+        case list() | tuple() if not isinstance(value, ValueSet):
             return tuple(map(_key, value))
         case Mapping() if all(isinstance(name, str) for name in value):
             # The names of headers ignore case.

@@ -111,7 +111,7 @@ class NodeSet:
     """True for a single-node target (`n1`, `leader(C)`), whose fields are values instead of
     lists.
     """
-    how: str = "all"
+    how: str = "list"
     """`each` applies an action to one node at a time. `cluster` makes a call treat all as one
     service.
     """
@@ -144,6 +144,11 @@ class NodeSet:
         observed of them is a list even while they have one node.
         """
         return self.single or (self.how == "cluster" and len(self.nodes) == 1)
+
+    @property
+    def means_each(self) -> bool:
+        """True after `all of` and `each of`, with which a request goes to every node."""
+        return self.how in ("all", "each")
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -272,9 +277,10 @@ def field_of(value: Any, key: Any) -> Any:
 def _of_mapping(value: Mapping[Any, Any], key: Any) -> Any:
     if key in value:
         return value[key]
-    if isinstance(key, str) and key.lower() in value:
-        return value[key.lower()]
     if isinstance(value, Row):
+        # SQL folds the case of a name without quotes.
+        if isinstance(key, str) and key.lower() in value:
+            return value[key.lower()]
         raise NoColumn(f"the query has no column {key!r}; there is {', '.join(value)}")
     if {"outcome", "error"} <= value.keys() and value["outcome"] != "ok":
         # This is the result of a failed call, so the cause is more useful than the list of keys.

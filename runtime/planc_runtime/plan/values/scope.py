@@ -12,6 +12,8 @@ if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a
 
 COOKIE_JAR = "cookie jar"
 """The name under which a request's scope holds the cookies. No plan can write this name."""
+ORIGIN = "origin of times"
+"""The hidden name of the function behind `Scope.origin`."""
 RECENT_INDEXES: dict[Any, Any] = {}
 """The indexes of the long lists that the running scenario has searched last. See `list_index`."""
 
@@ -105,12 +107,10 @@ class Scope:
     """True if a verdict depends on the result. Comparing different types is then an error. When a
     client classifies a response, such values are simply unequal.
     """
-    responder: str | None = None
-    """The node whose result a multi-node step evaluates to. With None, all nodes must agree."""
     warn: Callable[[str], None] = lambda text: None
     """Receives a warning about a condition, perhaps many times."""
     omits_down_nodes: bool = False
-    """True if `all` and `any` are only about the nodes that run."""
+    """True if a function of a set is only about the nodes that run."""
     invariants: Mapping[int, list[Any]] | None = None
     """In a comprehension, a place for the value of each part that all rounds share, by its `id`."""
 
@@ -126,6 +126,11 @@ class Scope:
             strict_types=self.strict_types,
             warn=self.warn,
         )
+
+    def origin(self) -> float:
+        """Return the time from which `at`, windows and the times of requests count."""
+        origin: Callable[[], float] = self.names.get(ORIGIN, float)
+        return origin()
 
     def system(self) -> SystemView:
         if self.view is None:

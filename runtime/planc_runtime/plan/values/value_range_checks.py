@@ -7,6 +7,9 @@ from typing import Any
 from planc_runtime.errors import CannotRun
 from planc_vocabulary.limits import CONSTANT_SIZE, DIGITS, VALUE_DEPTH, Limit
 
+_CHARACTERS_PER_ITEM = 64
+"""An item takes about as much memory as this many characters, so a value may have 1 GiB of text."""
+
 
 def check_limit[Number: (int, float)](limit: Limit, value: Number) -> Number:
     """Return the value. Raises CannotRun if it breaks the limit."""
@@ -42,18 +45,18 @@ def is_lazy(value: Any) -> bool:
 
 
 def size_of(value: Any) -> int:
-    """Return the characters and items of a value. Raises CannotRun if it is too deep."""
+    """Return the size of a value in items. Raises CannotRun if it is too deep."""
     return _measure(value, {}, 0)[0]
 
 
 def _measure(value: Any, known: dict[int, tuple[int, int]], level: int) -> tuple[int, int]:
-    """Return the characters and items of a value, and its depth.
+    """Return the size of a value in items, and its depth.
 
     `[s, s]` takes little memory, but printing or comparing it visits `s` twice. A part therefore
     counts each time that it occurs, and is measured only once.
     """
     if isinstance(value, str | bytes):
-        return max(1, len(value)), 0
+        return 1 + len(value) // _CHARACTERS_PER_ITEM, 0
     if isinstance(value, int):
         check_limit(DIGITS, math.ceil(value.bit_length() * math.log10(2)))
     if not isinstance(value, list | tuple | dict) or is_lazy(value):
@@ -70,7 +73,7 @@ def _measure_parts(parts: Any, known: dict[int, tuple[int, int]], level: int) ->
     # A loop may measure a long list in each round, so the usual lists need a fast way.
     types = set(map(type, parts))
     if types == {str}:
-        return 1 + max(len(parts), sum(map(len, parts))), 1
+        return 1 + len(parts) + sum(map(len, parts)) // _CHARACTERS_PER_ITEM, 1
     if types and types <= {int, float}:
         _measure(max(map(abs, parts)), known, level)
         return 1 + len(parts), 1

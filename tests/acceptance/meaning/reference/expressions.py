@@ -20,27 +20,34 @@ from .ideal_system import (
     running,
     some_of,
 )
-from .truth import Incomplete, Invalid, Range, are_same, compare, is_true, quantify
+from .truth import (
+    Incomplete,
+    Invalid,
+    Partial,
+    Range,
+    are_same,
+    compare,
+    is_true,
+    kind,
+    of_each_node,
+    quantify,
+)
 
 UNITS = {"ms": 1, "s": 1000, "%": Fraction(1, 100), "/s": 1}
 ARITHMETIC = {"+": operator.add, "-": operator.sub, "*": operator.mul, "/": Fraction}
 ARITHMETIC |= {"//": operator.floordiv, "%": operator.mod, "**": operator.pow}
+OF_LISTS = {"count": len, "len": len, "max": max, "min": min, "sorted": sorted, "sum": sum}
 FUNCTIONS = {
+    **{name: of_each_node(function) for name, function in OF_LISTS.items()},
     "all": lambda items: quantify(items, decisive=False),
     "any": lambda items: quantify(items, decisive=True),
-    "count": len,
     "abs": abs,
     "leader": leader,
-    "len": len,
     "reversed": lambda items: items[::-1],
-    "max": max,
-    "min": min,
     "nodes": nodes_in,
     "ready": lambda node: node.running,
     "running": running,
     "same": are_same,
-    "sorted": sorted,
-    "sum": sum,
     "unique_number": itertools.count(1).__next__,
 }
 RESPONSE_FIELDS = {"code", "json", "latency", "status", "text", "value"}
@@ -86,6 +93,9 @@ def evaluate(expression, names):
 
     def value(part):
         return evaluate(part, names)
+
+    def truth(part):
+        return judged(is_true, [part], names)
 
     if ITEM in names and names[ITEM].value[0] == expression:
         return names[ITEM].value[1]
@@ -148,9 +158,9 @@ def evaluate(expression, names):
         case n.Call(function=function, arguments=arguments):
             return names[f"{function.id}()"].value(*map(value, arguments))
         case n.Conditional(condition=condition, then=then, otherwise=otherwise):
-            return value(then if is_true(value(condition)) else otherwise)
+            return value(then if truth(condition) else otherwise)
         case n.Unary(op="not", operand=operand):
-            return not is_true(value(operand))
+            return not truth(operand)
         case n.Binary(op="or", left=left, right=n.Number() | n.Text() | n.NoneLiteral() as default):
             with suppress(Undecided):
                 return value(left)
@@ -158,14 +168,15 @@ def evaluate(expression, names):
         case n.Binary(op="and" | "or" as word, left=left, right=right):
             decisive = word == "or"
             try:
-                first = is_true(value(left))
+                first = truth(left)
             except Down:
-                return quantify(Incomplete([value(right)]), decisive)
-            return first if first is decisive else is_true(value(right))
+                return quantify(Incomplete([truth(right)]), decisive)
+            return first if first is decisive else truth(right)
         case n.Binary(op=symbol, left=left, right=right) if symbol in ARITHMETIC:
             return calculate(symbol, value(left), value(right))
         case n.Binary(op=symbol, left=left, right=right):
-            return compare(symbol, value(left), value(right))
+            is_search = symbol in ("in", "contains")
+            return judged(functools.partial(compare, symbol), [left, right], names, is_search)
         case n.CallOutcome(call=call, form="has", has=condition):
             return evaluate(condition, names | variables(send(call, names)))
         case n.CallOutcome(call=call, form="ok"):
@@ -175,6 +186,37 @@ def evaluate(expression, names):
         case n.CallOutcome(call=call, form="late"):
             return send(call, names)["code"] is None
     raise NotImplementedError(expression)
+
+
+def judged(function, operands, names, is_search=False):
+    """Apply a function. A type that the system has chosen is not the plan's mistake."""
+    values = [evaluate(each, names) for each in operands]
+    try:
+        return function(*values)
+    except Invalid:
+        kinds = [*map(kind, values)]
+        is_about_items = kinds == [list, list]
+        chosen = [e for e in operands if is_about_items or not isinstance(e, n.ListLiteral)]
+        if any(is_sent(each, names) for each in chosen) and (is_search or Range not in kinds):
+            raise Partial from None
+        raise
+
+
+def is_sent(expression, names):
+    match expression:
+        case n.Attribute(name="status"):
+            return True
+        case n.Attribute(name="code" | "latency"):
+            return False
+        case n.Attribute(value=owner):
+            return is_sent(owner, names)
+        case n.Name(id=name):
+            return name in ("json", "value") or bool(name in names and names[name].response)
+        case n.Binary(op="+", left=left, right=right):
+            return is_sent(left, names) or is_sent(right, names)
+        case n.ListLiteral(items=items):
+            return any(is_sent(each, names) for each in items)
+    return False
 
 
 def calculate(symbol, left, right):
@@ -291,7 +333,7 @@ def field(owner, name):
 def decide(condition, names):
     """Return True or False, or else the class `Undecided`, `Invalid` or `Partial`."""
     try:
-        return is_true(evaluate(condition, names))
+        return judged(is_true, [condition], names)
     except Undecided:
         return Undecided
     except Invalid as error:

@@ -2,11 +2,12 @@
 
 from planc.syntax import nodes as n
 
-from .expressions import decide, variables
+from .expressions import OF_LISTS, decide, variables
 from .ideal_system import Undecided, Unspecified
 from .truth import Invalid, Partial
 
 OF_RUNNING_NODES = variables({"all()": all, "any()": any, "same()": lambda e: len(set(e)) == 1})
+OF_RUNNING_NODES |= variables({f"{name}()": each for name, each in OF_LISTS.items()})
 
 
 class Invariant:

@@ -15,7 +15,7 @@ class Invalid(Exception):
 
 
 class Partial(Invalid):
-    """A record is only a part of an item. This is the one error that is not one of types."""
+    """A record is only a part of an item, or the system has sent a value of the wrong type."""
 
 
 @dataclass(frozen=True)
@@ -36,7 +36,7 @@ def kind(value):
 
 
 def is_true(value):
-    if kind(value) in (list, Range):
+    if value is not None and kind(value) is not bool:
         raise Invalid
     return bool(value)
 
@@ -48,6 +48,17 @@ def quantify(items, decisive):
     if isinstance(items, Incomplete):
         raise Down
     return not decisive
+
+
+def of_each_node(function):
+    """Return a function that has no value for a list that lacks a node."""
+
+    def applied(*arguments):
+        if any(isinstance(each, Incomplete) for each in arguments):
+            raise Down
+        return function(*arguments)
+
+    return applied
 
 
 def are_same(items):

@@ -203,8 +203,8 @@ def test_the_evidence_of_a_condition_names_the_cluster(run: Run) -> None:
     (failed,) = run("  expect orders.n1.status.mode != users.n1.status.mode").expectations
 
     said = " ".join([failed.measured, *failed.evidence])
-    assert 'status(orders.n1).mode was "healthy"' in said
-    assert 'status(users.n1).mode was "healthy"' in said
+    assert 'orders.n1.status.mode was "healthy"' in said
+    assert 'users.n1.status.mode was "healthy"' in said
 
 
 def test_another_cluster_does_not_change_the_random_choices_of_a_fault(run: Run) -> None:

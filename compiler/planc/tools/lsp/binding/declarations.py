@@ -63,7 +63,8 @@ class DeclarationBinder(StatementBinder):
                 )
                 self.of_service(n.Service(node.span, owner, body))
             case n.Let(name=n.Name() as named, value=value):
-                self.name(named, Declared(named.id), True)
+                for each in bound_names(named):
+                    self.name(each, Declared(each.id), True)
                 self.visit_all(value)
             case n.Header(loops=loops):
                 for loop in loops:

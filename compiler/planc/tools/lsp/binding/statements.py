@@ -175,7 +175,7 @@ class StatementBinder(ScopeRecorder):
         if node.of is not None:
             at = self.search(node.of, r"\bof\s+({})\b", node.span.start, node.span.end)
             if at is not None:
-                target = Member(owners, "operation", node.of)
+                target = self.find(node.of) or Member(owners, "operation", node.of)
                 self.add(at, at + len(node.of), node.of, target)
         self.visit_children(node)
 

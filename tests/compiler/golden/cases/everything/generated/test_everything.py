@@ -55,16 +55,20 @@ registers = planc.workload(
     on=store,
     client=everything.kv,
     clients=8,
-    rate=planc.ramp(100.0, 1000.0, over=10.0),
+    rate=planc.ramp(
+        planc.quantity("100/s"),
+        planc.quantity("1000/s"),
+        over=planc.quantity("10s"),
+    ),
     mix={
         "read": 0.6,
         "write": 0.3,
         "cas": 0.1,
     },
     keys=planc.keys(20, "zipf", 1.1),
-    values=planc.sized(10, planc.quantity("1KiB")),
+    values=planc.sized(planc.quantity("10B"), planc.quantity("1KiB")),
     operations=1000,
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
 )
 
 # > workload closed on store {
@@ -85,19 +89,22 @@ def rolling_chaos(target: planc.Expr, pause: planc.Expr) -> planc.Action:
         "rolling_chaos",
         # > repeat every 3s..6s {
         planc.repeat_every(
-            planc.between(3.0, 6.0),
+            planc.between(planc.quantity("3s"), planc.quantity("6s")),
             # > pick one {
             planc.pick(
                 1,
                 # > weight 3 crash any 1 of target for 2s
-                planc.weight(3, planc.crash(planc.any_of(1, target), seconds=2.0)),
+                planc.weight(
+                    3,
+                    planc.crash(planc.any_of(1, target), seconds=planc.quantity("2s")),
+                ),
                 # > weight 2 { partition minority(target) | others for 3s }
                 planc.weight(
                     2,
                     planc.partition(
                         planc.minority(target),
                         planc.others(),
-                        seconds=3.0,
+                        seconds=planc.quantity("3s"),
                     ),
                 ),
                 # > weight 1 {
@@ -180,7 +187,7 @@ outside = planc.mock(
 )
 
 
-# > scenario "role {role} on {path} gets {status} with {size}" for size i...
+# > scenario "role {role} on {path} gets {status} with {size}" for size in sizes for zone_name in ["a", "b"] {
 @planc.scenario(
     PLAN,
     planc.text(
@@ -249,13 +256,13 @@ async def test_role_on_gets_with(
     # facts: check
     await s.call(everything.kv, "write", "a", 1, on=planc.node(inner, "n1"))
 
-    # > let reply = http method "{url(inner.n1, client)}{path}" header author...
+    # > let reply = http method "{url(inner.n1, client)}{path}" header authorization "Bearer {token}" timeout 5s
     # facts: check
     reply = await s.http(
         method,
         planc.text(planc.url(planc.node(inner, "n1"), "client"), path),
         headers={"authorization": planc.text("Bearer ", token)},
-        timeout=5.0,
+        timeout=planc.quantity("5s"),
         may_fail=True,
     )
 
@@ -320,33 +327,48 @@ async def test_statements(s: planc.Scenario) -> None:
 
     # > run registers, closed for 30s at 50/s {
     # facts: workload=closed, workload=registers
-    async with s.run(registers, closed, seconds=30.0, rate=50.0) as run:
+    async with s.run(
+        registers,
+        closed,
+        seconds=planc.quantity("30s"),
+        rate=planc.quantity("50/s"),
+    ) as run:
         # > together {
         run.do(
             planc.together(
                 # > crash n1 for 1s
                 # facts: fault=crash
-                planc.crash(planc.node(store, "n1"), seconds=1.0),
+                planc.crash(planc.node(store, "n1"), seconds=planc.quantity("1s")),
                 # > repeat 2 times { skew n2 by -5s for 1s }
                 # facts: fault=skew
-                planc.repeat(2, planc.skew(planc.node(store, "n2"), -5.0, seconds=1.0)),
+                planc.repeat(
+                    2,
+                    planc.skew(
+                        planc.node(store, "n2"),
+                        planc.quantity("-5s"),
+                        seconds=planc.quantity("1s"),
+                    ),
+                ),
             ),
         )
 
         # > at 5s crash leader(store) for 5s
         # facts: fault=crash
-        run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))
+        run.at(
+            planc.quantity("5s"),
+            planc.crash(planc.leader(store), seconds=planc.quantity("5s")),
+        )
 
         # > at 6s {
         run.at(
-            6.0,
+            planc.quantity("6s"),
             # > partition n1, n2 | n3 | others for 2s
             # facts: fault=partition
             planc.partition(
                 planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
                 planc.node(store, "n3"),
                 planc.others(),
-                seconds=2.0,
+                seconds=planc.quantity("2s"),
             ),
             # > partition leader(store) -> others
             # facts: fault=partition_one_way
@@ -360,10 +382,13 @@ async def test_statements(s: planc.Scenario) -> None:
             # facts: check, expectation
             planc.do_expect(planc.count(planc.leaders(store)) <= 1),
             # > wait 1s
-            planc.do_wait(1.0),
+            planc.do_wait(planc.quantity("1s")),
             # > eventually within 2s n1.running
             # facts: check, expectation
-            planc.do_eventually(planc.node(store, "n1")["running"], within=2.0),
+            planc.do_eventually(
+                planc.node(store, "n1")["running"],
+                within=planc.quantity("2s"),
+            ),
             # > for target in [n1, n2] {
             planc.for_each(
                 "target",
@@ -371,7 +396,7 @@ async def test_statements(s: planc.Scenario) -> None:
                 lambda target: planc.sequence(
                     # > pause target for 1s
                     # facts: fault=pause
-                    planc.pause(target, seconds=1.0),
+                    planc.pause(target, seconds=planc.quantity("1s")),
                     # > resume target
                     # facts: fault=resume
                     planc.resume(target),
@@ -394,7 +419,10 @@ async def test_statements(s: planc.Scenario) -> None:
 
         # > at 7s rolling_chaos(store, 1s)
         # facts: fault=crash, fault=partition
-        run.at(7.0, rolling_chaos(store, planc.let("pause", 1.0)))
+        run.at(
+            planc.quantity("7s"),
+            rolling_chaos(store, planc.let("pause", planc.quantity("1s"))),
+        )
 
         # > always count(leaders(store) by term) <= 1
         # facts: check, expectation
@@ -402,11 +430,16 @@ async def test_statements(s: planc.Scenario) -> None:
 
         # > never n1.status.term < 0
         # facts: check, expectation
-        run.never(planc.status_of(planc.node(store, "n1"))["term"] < 0)
+        run.never(planc.node(store, "n1")["status"]["term"] < 0)
 
         # > repeat every 5s { restart each of store every 2s }
         # facts: fault=restart
-        run.do(planc.repeat_every(5.0, planc.restart(planc.each(store), every=2.0)))
+        run.do(
+            planc.repeat_every(
+                planc.quantity("5s"),
+                planc.restart(planc.each(store), every=planc.quantity("2s")),
+            ),
+        )
 
     # > run registers
     # facts: workload=registers
@@ -417,24 +450,27 @@ async def test_statements(s: planc.Scenario) -> None:
     # facts: workload=registers
     async with s.run(
         registers,
-        until=planc.status_of(planc.leader(store))["term"] > 1,
-        seconds=30.0,
-        rate=50.0,
+        until=planc.leader(store)["status"]["term"] > 1,
+        seconds=planc.quantity("30s"),
+        rate=planc.quantity("50/s"),
     ) as run:
         # > at 1s crash n1
         # facts: fault=crash
-        run.at(1.0, planc.crash(planc.node(store, "n1")))
+        run.at(planc.quantity("1s"), planc.crash(planc.node(store, "n1")))
 
     # > over 10s {
-    async with s.over(10.0) as run:
+    async with s.over(planc.quantity("10s")) as run:
         # > at 1s rolling_chaos(store, 2s)
         # facts: fault=crash, fault=partition
-        run.at(1.0, rolling_chaos(store, planc.let("pause", 2.0)))
+        run.at(
+            planc.quantity("1s"),
+            rolling_chaos(store, planc.let("pause", planc.quantity("2s"))),
+        )
 
     # > repeat size times {
     for _ in s.times(3):
         # > wait 1s
-        await s.wait(1.0)
+        await s.wait(planc.quantity("1s"))
 
     # > pick 2 of {
     await s.do(
@@ -460,7 +496,7 @@ async def test_statements(s: planc.Scenario) -> None:
         ):
             # > pause n for 1s
             # facts: fault=pause
-            await s.do(planc.pause(n, seconds=1.0))
+            await s.do(planc.pause(n, seconds=planc.quantity("1s")))
         else:
             # > resume n
             # facts: fault=resume
@@ -494,10 +530,13 @@ async def test_statements(s: planc.Scenario) -> None:
             await s.expect(value != size)
 
     # > wait until leader(store).running within 10s
-    await s.wait_until(planc.leader(store)["running"], within=10.0)
+    await s.wait_until(planc.leader(store)["running"], within=planc.quantity("10s"))
 
     # > wait until count(leaders(store)) == 1 within defaults.patience
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.wait_until(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > mark "before {defaults.limit}"
     s.mark(planc.text("before ", patience.limit))
@@ -510,28 +549,34 @@ async def test_statements(s: planc.Scenario) -> None:
             planc.crash(planc.node(store, "n1")),
             # > skew n2 by -5s
             # facts: fault=skew
-            planc.skew(planc.node(store, "n2"), -5.0),
+            planc.skew(planc.node(store, "n2"), planc.quantity("-5s")),
         ),
     )
 
     # > eventually within 5s count(leaders(store)) == 1
     # facts: check, expectation
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
+    await s.eventually(
+        planc.count(planc.leaders(store)) == 1,
+        within=planc.quantity("5s"),
+    )
 
     # > eventually within defaults.patience (store.gateway.running)
     # facts: check, expectation
-    await s.eventually(planc.node(store, "gateway")["running"], within=5.0)
+    await s.eventually(
+        planc.node(store, "gateway")["running"],
+        within=planc.quantity("5s"),
+    )
 
     # > stays for 2s same(nodes(store).status.term)
     # facts: check, expectation
     await s.stays(
-        planc.same(planc.status_of(planc.nodes_of(store))["term"]),
-        seconds=2.0,
+        planc.same(planc.nodes_of(store)["status"]["term"]),
+        seconds=planc.quantity("2s"),
     )
 
     # > always n2.status.term >= 0
     # facts: check, expectation
-    await s.always(planc.status_of(planc.node(store, "n2"))["term"] >= 0)
+    await s.always(planc.node(store, "n2")["status"]["term"] >= 0)
 
     # > never log(n1) contains "panic"
     # facts: check, expectation
@@ -599,7 +644,7 @@ async def test_faults(s: planc.Scenario) -> None:
 
     # > bridge through n3 for 1s
     # facts: fault=bridge
-    await s.do(planc.bridge(planc.node(store, "n3"), seconds=1.0))
+    await s.do(planc.bridge(planc.node(store, "n3"), seconds=planc.quantity("1s")))
 
     # > isolate zone east of store
     # facts: fault=isolate
@@ -612,7 +657,7 @@ async def test_faults(s: planc.Scenario) -> None:
             planc.links_of(planc.any_of(2, store)),
             planc.quantity("80ms"),
             jitter=planc.quantity("20ms"),
-            seconds=3.0,
+            seconds=planc.quantity("3s"),
         ),
     )
 
@@ -663,12 +708,22 @@ async def test_faults(s: planc.Scenario) -> None:
 
     # > flap links of n1 every 1s for 10s
     # facts: fault=flap
-    await s.do(planc.flap(planc.links_of(planc.node(store, "n1")), 1.0, seconds=10.0))
+    await s.do(
+        planc.flap(
+            planc.links_of(planc.node(store, "n1")),
+            planc.quantity("1s"),
+            seconds=planc.quantity("10s"),
+        ),
+    )
 
     # > refuse connections to n1 from n2 for 1s
     # facts: fault=refuse
     await s.do(
-        planc.refuse(planc.node(store, "n1"), planc.node(store, "n2"), seconds=1.0),
+        planc.refuse(
+            planc.node(store, "n1"),
+            planc.node(store, "n2"),
+            seconds=planc.quantity("1s"),
+        ),
     )
 
     # > refuse connections to n1
@@ -741,7 +796,7 @@ async def test_faults(s: planc.Scenario) -> None:
 
     # > make n1 equivocate for 2s
     # facts: fault=equivocate
-    await s.do(planc.equivocate(planc.node(store, "n1"), seconds=2.0))
+    await s.do(planc.equivocate(planc.node(store, "n1"), seconds=planc.quantity("2s")))
 
     # > make n1 replay
     # facts: fault=replay
@@ -768,10 +823,13 @@ async def test_expectations(s: planc.Scenario) -> None:
 
     # > run registers for 5s {
     # facts: workload=registers
-    async with s.run(registers, seconds=5.0) as run:
+    async with s.run(registers, seconds=planc.quantity("5s")) as run:
         # > at 1s crash n1 for 1s
         # facts: fault=crash
-        run.at(1.0, planc.crash(planc.node(store, "n1"), seconds=1.0))
+        run.at(
+            planc.quantity("1s"),
+            planc.crash(planc.node(store, "n1"), seconds=planc.quantity("1s")),
+        )
 
     # > mark "a"
     s.mark("a")
@@ -820,7 +878,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     # facts: check, expectation
     await s.expect(-reply["json"]["x"] == -(reply["json"]["y"] + 1))
 
-    # > expect metric(n1, "heap") < 10 and open_files(n1) < 5 and memory(n1) ...
+    # > expect metric(n1, "heap") < 10 and open_files(n1) < 5 and memory(n1) < 64MiB
     # facts: check, expectation
     await s.expect(
         planc.both(
@@ -903,7 +961,7 @@ async def test_expectations(s: planc.Scenario) -> None:
             on=registers,
             window=planc.between_marks("a", "b"),
         )
-        <= 1.0,
+        <= planc.quantity("1s"),
     )
 
     # > expect mean latency < 5ms
@@ -922,14 +980,14 @@ async def test_expectations(s: planc.Scenario) -> None:
 
     # > expect throughput >= 90/s
     # facts: expectation, measure=throughput
-    await s.expect(planc.throughput() >= 90.0)
+    await s.expect(planc.throughput() >= planc.quantity("90/s"))
 
     # > expect goodput before faults within 5% of 100/s
     # facts: expectation, measure=goodput
     await s.expect(
         planc.near(
             planc.goodput(window=planc.before_faults()),
-            100.0,
+            planc.quantity("100/s"),
             planc.quantity("5%"),
         ),
     )
@@ -952,7 +1010,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     # facts: check, expectation
     await s.expect(planc.no_log_line_matches("panic|DATA RACE"))
 
-    # > expect no log line of n1, n2 matches "lost \\w+" ignoring case outsid...
+    # > expect no log line of n1, n2 matches "lost \\w+" ignoring case outside faults except between "a" and "b" except after heal
     # facts: check, expectation
     await s.expect(
         planc.no_log_line_matches(
@@ -978,7 +1036,7 @@ async def test_expectations(s: planc.Scenario) -> None:
         ),
     )
 
-    # > expect every acknowledged kv.write appears exactly once in call kv.re...
+    # > expect every acknowledged kv.write appears exactly once in call kv.read("log") on n1 within 5s
     # facts: appears, check, expectation
     await s.expect(
         planc.appears(
@@ -986,11 +1044,11 @@ async def test_expectations(s: planc.Scenario) -> None:
             "exactly once",
             planc.do_call(everything.kv, "read", "log", on=planc.node(store, "n1")),
             by=planc.var("v"),
-            within=5.0,
+            within=planc.quantity("5s"),
         ),
     )
 
-    # > expect every acknowledged kv.write of registers by { id: v } appears ...
+    # > expect every acknowledged kv.write of registers by { id: v } appears at least once in exec "cat log" on n1 within 5s and nothing else
     # facts: appears, check, expectation
     await s.expect(
         planc.appears(
@@ -1003,12 +1061,12 @@ async def test_expectations(s: planc.Scenario) -> None:
             "at least once",
             planc.do_exec("cat log", on=planc.node(store, "n1")),
             by=planc.record({"id": planc.var("v")}),
-            within=5.0,
+            within=planc.quantity("5s"),
             nothing_else=True,
         ),
     )
 
-    # > expect every acknowledged kv.write per k appears at most once in http...
+    # > expect every acknowledged kv.write per k appears at most once in http GET "{url(n1, client)}/keys" within 5s
     # facts: appears, check, expectation
     await s.expect(
         planc.appears(
@@ -1019,11 +1077,11 @@ async def test_expectations(s: planc.Scenario) -> None:
                 planc.text(planc.url(planc.node(store, "n1"), "client"), "/keys"),
             ),
             per=planc.var("k"),
-            within=5.0,
+            within=planc.quantity("5s"),
         ),
     )
 
-    # > expect call kv.read(k) on n1 agrees with call kv.read(k) on n2 for ea...
+    # > expect call kv.read(k) on n1 agrees with call kv.read(k) on n2 for each acknowledged kv.write within 5s
     # facts: agrees, check, expectation
     await s.expect(
         planc.agrees(
@@ -1040,11 +1098,11 @@ async def test_expectations(s: planc.Scenario) -> None:
                 on=planc.node(store, "n2"),
             ),
             each=planc.operations_of(everything.kv, "write", acknowledged=True),
-            within=5.0,
+            within=planc.quantity("5s"),
         ),
     )
 
-    # > expect call kv.read(k) on n1 agrees with call kv.read(k) on n2 for ea...
+    # > expect call kv.read(k) on n1 agrees with call kv.read(k) on n2 for each kv.write of registers within 5s
     # facts: agrees, check, expectation
     await s.expect(
         planc.agrees(
@@ -1061,11 +1119,11 @@ async def test_expectations(s: planc.Scenario) -> None:
                 on=planc.node(store, "n2"),
             ),
             each=planc.operations_of(everything.kv, "write", of=registers),
-            within=5.0,
+            within=planc.quantity("5s"),
         ),
     )
 
-    # > expect call kv.read(key) on n1 agrees with call kv.read(key) on n2 fo...
+    # > expect call kv.read(key) on n1 agrees with call kv.read(key) on n2 for each key in ["a", "b"] within 5s
     # facts: agrees, check, expectation
     await s.expect(
         planc.agrees(
@@ -1083,17 +1141,17 @@ async def test_expectations(s: planc.Scenario) -> None:
             ),
             each=["a", "b"],
             name="key",
-            within=5.0,
+            within=planc.quantity("5s"),
         ),
     )
 
     # > expect downtime < 1s
     # facts: expectation, measure=downtime
-    await s.expect(planc.downtime() < 1.0)
+    await s.expect(planc.downtime() < planc.quantity("1s"))
 
     # > expect recovery after each fault < 3s
     # facts: expectation, measure=recovery
-    await s.expect(planc.recovery() < 3.0)
+    await s.expect(planc.recovery() < planc.quantity("3s"))
 
     # > expect send lag < 1ms
     # facts: expectation, measure=send lag
@@ -1133,7 +1191,7 @@ async def test_expectations(s: planc.Scenario) -> None:
         <= 3,
     )
 
-    # > expect rate of metric "requests_total" with { code: "500", "any key":...
+    # > expect rate of metric "requests_total" with { code: "500", "any key": "a" } of n1 < 1/s
     # facts: expectation, measure=metric
     await s.expect(
         planc.of_metric(
@@ -1142,10 +1200,10 @@ async def test_expectations(s: planc.Scenario) -> None:
             planc.node(store, "n1"),
             labels=planc.record({"code": "500", "any key": "a"}),
         )
-        < 1.0,
+        < planc.quantity("1/s"),
     )
 
-    # > expect max of metric "process_open_fds" of each of store within 5% of...
+    # > expect max of metric "process_open_fds" of each of store within 5% of 100
     # facts: expectation, measure=metric
     await s.expect(
         planc.near(
@@ -1159,7 +1217,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     # facts: expectation, measure=metric
     await s.expect(planc.of_metric("min", "heap_bytes", store) > planc.quantity("1MiB"))
 
-    # > expect mean of metric "{reply.json.name}_seconds" of n1, n2 not slowe...
+    # > expect mean of metric "{reply.json.name}_seconds" of n1, n2 not slower than baseline by 10%
     # facts: expectation, measure=metric
     await s.expect(
         planc.not_slower_than_baseline(
@@ -1198,7 +1256,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     # facts: check, expectation
     await s.expect(planc.every_illegal_transition_is_refused())
 
-    # > expect reply.json matches schema { type: "object", properties: { a: {...
+    # > expect reply.json matches schema { type: "object", properties: { a: { type: "string" } } }
     # facts: check, expectation
     await s.expect(
         planc.matches_schema(
@@ -1261,10 +1319,10 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     await s.expect(planc.either(value == None, planc.node(extras, "p")["running"]))
 
     # > over 5s {
-    async with s.over(5.0) as run:
+    async with s.over(planc.quantity("5s")) as run:
         # > at 1s {
         run.at(
-            1.0,
+            planc.quantity("1s"),
             # > exec "true" on extras.e
             # facts: check
             planc.do_exec("true", on=planc.node(extras, "e")),
@@ -1279,9 +1337,15 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
             ),
             # > stays for 1s extras.p.running
             # facts: check, expectation
-            planc.do_stays(planc.node(extras, "p")["running"], seconds=1.0),
+            planc.do_stays(
+                planc.node(extras, "p")["running"],
+                seconds=planc.quantity("1s"),
+            ),
             # > wait until extras.p.running within 1s
-            planc.do_wait_until(planc.node(extras, "p")["running"], within=1.0),
+            planc.do_wait_until(
+                planc.node(extras, "p")["running"],
+                within=planc.quantity("1s"),
+            ),
             # > flip 2 bits in "data" of extras.p
             # facts: fault=flip_bits
             planc.flip_bits("data", planc.node(extras, "p"), count=2),
@@ -1290,15 +1354,15 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
             planc.slow(
                 planc.links_of(planc.node(extras, "p")),
                 value["delay"],
-                seconds=1.0,
+                seconds=planc.quantity("1s"),
             ),
         )
 
     # > wait 1s +/- 500ms
-    await s.wait(planc.between(planc.quantity("500ms"), 1.5))
+    await s.wait(planc.between(planc.quantity("500ms"), planc.quantity("1.5s")))
 
     # > wait 1s..2s
-    await s.wait(planc.between(1.0, 2.0))
+    await s.wait(planc.between(planc.quantity("1s"), planc.quantity("2s")))
 
     # > expect (value.a in [1, 2]) == (value.b or none)
     # facts: check, expectation
@@ -1312,12 +1376,12 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     # facts: check, expectation
     await s.expect(planc.contains(planc.url(extras), "http"))
 
-    # > expect first(nodes(extras)).name == "p" and last(nodes(extras)).statu...
+    # > expect first(nodes(extras)).name == "p" and last(nodes(extras)).status.ok
     # facts: check, expectation
     await s.expect(
         planc.both(
             planc.first(planc.nodes_of(extras))["name"] == "p",
-            planc.status_of(planc.last(planc.nodes_of(extras)))["ok"],
+            planc.last(planc.nodes_of(extras))["status"]["ok"],
         ),
     )
 
@@ -1331,14 +1395,14 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
 )
 async def test_how_calls_end(s: planc.Scenario) -> None:
 
-    # > eventually within 5s call cache.read("k") on extras.p has value == 1 ...
+    # > eventually within 5s call cache.read("k") on extras.p has value == 1 and error == none
     # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(everything.cache, "read", "k", on=planc.node(extras, "p")),
             planc.both(planc.var("value") == 1, planc.var("error") == None),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > wait until http GET "{url(extras.p, client)}/" timeout 1s within 5s
@@ -1347,15 +1411,18 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
             planc.do_http(
                 "GET",
                 planc.text(planc.url(planc.node(extras, "p"), "client"), "/"),
-                timeout=1.0,
+                timeout=planc.quantity("1s"),
             ),
         ),
-        within=5.0,
+        within=planc.quantity("5s"),
     )
 
     # > eventually within 5s python "steps:is_done"(extras, 1)
     # facts: check, expectation, python
-    await s.eventually(planc.python("steps:is_done", extras, 1), within=5.0)
+    await s.eventually(
+        planc.python("steps:is_done", extras, 1),
+        within=planc.quantity("5s"),
+    )
 
     # > expect call cache.read("k") fails
     # facts: check, expectation
@@ -1378,11 +1445,11 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
     await s.expect(planc.fails(planc.do_exec("test -e x", on=planc.node(extras, "e"))))
 
     # > over 5s {
-    async with s.over(5.0) as run:
+    async with s.over(planc.quantity("5s")) as run:
         # > at 1s expect call cache.read("k") on extras.p times out
         # facts: check, expectation
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.do_expect(
                 planc.times_out(
                     planc.do_call(
@@ -1406,21 +1473,21 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
 async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
 
     # > over 5s {
-    async with s.over(5.0) as run:
+    async with s.over(planc.quantity("5s")) as run:
         # > at 1s slow links between store and outside by 200ms for 2s
         # facts: fault=slow
         run.at(
-            1.0,
+            planc.quantity("1s"),
             planc.slow(
                 planc.links_between(store, outside),
                 planc.quantity("200ms"),
-                seconds=2.0,
+                seconds=planc.quantity("2s"),
             ),
         )
 
         # > at 2s isolate outside for good
         # facts: fault=isolate
-        run.at(2.0, planc.isolate(outside, seconds=planc.for_good()))
+        run.at(planc.quantity("2s"), planc.isolate(outside, seconds=planc.for_good()))
 
 
 # > scenario "reads are fresh" {
@@ -1433,7 +1500,7 @@ async def test_reads_are_fresh(s: planc.Scenario) -> None:
 
     # > run registers for 5s
     # facts: workload=registers
-    async with s.run(registers, seconds=5.0):
+    async with s.run(registers, seconds=planc.quantity("5s")):
         pass
 
     # > expect max staleness of read on registers outside faults < 1s
@@ -1445,7 +1512,7 @@ async def test_reads_are_fresh(s: planc.Scenario) -> None:
             on=registers,
             window=planc.outside_faults(),
         )
-        < 1.0,
+        < planc.quantity("1s"),
     )
 
     # > expect p99 staleness < 500ms

@@ -66,7 +66,7 @@ def plan_test_chaos(s_: planc.Expr, None_: planc.Expr) -> planc.Action:
     return planc.fault(
         "test_chaos",
         # > crash any None_ of s for 1s
-        planc.crash(planc.any_of(None_, s_), seconds=1.0),
+        planc.crash(planc.any_of(None_, s_), seconds=planc.quantity("1s")),
     )
 
 
@@ -83,7 +83,10 @@ def run_all(class_: planc.Expr) -> planc.Action:
                 # > together {
                 planc.together(
                     # > crash any n of class_ for 1s
-                    planc.crash(planc.any_of(n, class_, share=False), seconds=1.0),
+                    planc.crash(
+                        planc.any_of(n, class_, share=False),
+                        seconds=planc.quantity("1s"),
+                    ),
                     # > for n in [3] {
                     planc.for_each(
                         "n",
@@ -92,7 +95,7 @@ def run_all(class_: planc.Expr) -> planc.Action:
                             # > pause any n of class_ for 1s
                             planc.pause(
                                 planc.any_of(n_2, class_, share=False),
-                                seconds=1.0,
+                                seconds=planc.quantity("1s"),
                             ),
                         ),
                     ),
@@ -162,7 +165,7 @@ async def test_in(s: planc.Scenario, class_: planc.Expr, def_: planc.Expr) -> No
     await s.do(planc.crash(planc.leader(s_)))
 
 
-# > scenario "an inner name hides an outer one, for as long as its block ...
+# > scenario "an inner name hides an outer one, for as long as its block lasts" {
 @planc.scenario(
     PLAN,
     "an inner name hides an outer one, for as long as its block lasts",

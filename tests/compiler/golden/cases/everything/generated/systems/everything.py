@@ -57,7 +57,7 @@ etcd = planc.service(
     ready=planc.ready(
         planc.http("GET", "/health", port="client"),
         has=planc.var("json")["health"] == "true",
-        within=5.0,
+        within=planc.quantity("5s"),
     ),
     status=planc.status(
         planc.http("GET", "/v3/maintenance/status", port="client"),
@@ -76,7 +76,7 @@ etcd = planc.service(
             planc.var("status")["leader"] == planc.var("status")["header"]["member_id"],
         ),
     },
-    stop=planc.stop("SIGTERM", kill_after=5.0),
+    stop=planc.stop("SIGTERM", kill_after=planc.quantity("5s")),
     plants={
         "stale_read": planc.plant(
             "serves reads without confirming leadership",
@@ -101,7 +101,7 @@ in_python = planc.service(
     folder="plans/systems",
     python="raft_kv.node:main",
     ports={"client": 1},
-    ready=planc.ready(planc.tcp_open("client"), within=5.0),
+    ready=planc.ready(planc.tcp_open("client"), within=planc.quantity("5s")),
     status=planc.status(planc.python("raft_kv:status")),
     stop=planc.stop("SIGINT"),
 )
@@ -111,7 +111,7 @@ by_log = planc.service(
     "by_log",
     folder="plans/systems",
     command="gw",
-    ready=planc.ready(planc.log_line("listening on \\d+"), within=2.0),
+    ready=planc.ready(planc.log_line("listening on \\d+"), within=planc.quantity("2s")),
     status=planc.status(
         planc.command("gw status"),
         returns=planc.json_(planc.var("output")),
@@ -123,7 +123,7 @@ by_exec = planc.service(
     "by_exec",
     folder="plans/systems",
     command="x",
-    ready=planc.ready(planc.command("true"), within=1.0),
+    ready=planc.ready(planc.command("true"), within=planc.quantity("1s")),
     mortal=True,
 )
 
@@ -132,7 +132,7 @@ by_python = planc.service(
     "by_python",
     folder="plans/systems",
     command="x",
-    ready=planc.ready(planc.python("a:b"), within=1.0),
+    ready=planc.ready(planc.python("a:b"), within=planc.quantity("1s")),
 )
 
 # > client kv over http on port client {
@@ -159,7 +159,7 @@ kv = planc.client(
                 planc.text("/kv/", planc.var("k")),
                 headers={"X-Token": "a", "X-B": "b"},
                 body=planc.text(planc.var("v")),
-                timeout=2.0,
+                timeout=planc.quantity("2s"),
             ),
         ),
         planc.operation(
@@ -190,7 +190,7 @@ kv = planc.client(
     ],
     fail_on=["connection refused", "4xx"],
     unknown_on=["timeout", "connection lost", "5xx", "429"],
-    timeout=2.0,
+    timeout=planc.quantity("2s"),
     route="leader",
     headers={
         "Accept": "application/json",

@@ -9,7 +9,7 @@
 import planc_runtime.api as planc
 
 # > let patience = 5s
-patience = planc.let("patience", 5.0)
+patience = planc.let("patience", planc.quantity("5s"))
 
 # > let limit = 64KiB + 1MiB - 100B * 2
 limit = planc.let("limit", planc.quantity("1.06231MiB"))

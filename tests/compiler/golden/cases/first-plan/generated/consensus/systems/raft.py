@@ -15,7 +15,10 @@ raft_kv = planc.service(
     python="raft_kv.server:main",
     ports={"http": 8000},
     params={"election_timeout": planc.quantity("300ms")},
-    ready=planc.ready(planc.http("GET", "/health", port="http"), within=10.0),
+    ready=planc.ready(
+        planc.http("GET", "/health", port="http"),
+        within=planc.quantity("10s"),
+    ),
     status=planc.status(
         planc.http("GET", "/status", port="http"),
         returns=planc.var("json"),
@@ -63,5 +66,5 @@ kv = planc.client(
     ],
     fail_on=["4xx"],
     unknown_on=["timeout", "connection lost", "5xx"],
-    timeout=1.0,
+    timeout=planc.quantity("1s"),
 )
