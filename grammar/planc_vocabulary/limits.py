@@ -118,7 +118,7 @@ TESTS = Limit("the number of tests of the plan", 100_000, "all scenarios of a pl
               "split the plan, or loop inside the scenarios")
 CONSTANT_SIZE = Limit("the size of the value", 2**24,
                       "`let`, `set`, comprehensions: characters and items, with all names "
-                      "expanded; 64 characters count as one while a scenario runs",
+                      "expanded; 16 characters count as one while a scenario runs",
                       "build large data in Python, or use `values size`")
 VALUE_DEPTH = Limit("the depth of the value", 200, "`set`: lists and records inside each other",
                     "to append to a list, write `set xs = xs + [x]`")

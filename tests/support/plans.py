@@ -88,6 +88,7 @@ _FIXED: dict[tuple[str, str, str], list[str]] = {
     ("no_advisory", "plain", "BY"): ["kv.write"],
     ("declared_job", "plain", "BY"): ["kv.write"],
     ("function_call", "postfix", ""): ["foo", "lib.foo"],
+    ("count_group", "arguments", ""): ["limit - 1", "2"],
     ("stop_policy", "NAME", "THEN"): ["SIGKILL"],
     ("restart_policy", "id", "RESTART"): list(RESTART_POLICIES),
     ("dependency", "name", ""): list(START_CONDITIONS),
@@ -119,6 +120,8 @@ _CLAUSES_OF_ACTIONS = {
 }
 _CLAUSES = {"route", "probe_port"}.union(*_CLAUSES_OF_ACTIONS.values())
 
+
+_BEFORE_BRACKETS = ("postfix", "name", "count_factor", "operation_name")
 
 _DEEPEST = 60
 """The maximum nesting of rules. A parenthesized expression takes ten levels."""
@@ -219,7 +222,13 @@ class _Sentence:
         options = [each for each in symbols if each.endswith("_option") or each in _CLAUSES]
         if name.startswith("__") and options:
             symbols = options[:1]
-        return self.symbols(method, symbols)
+        if "bare_tuple" in symbols:
+            return f"let foo , bar = {self.rule('bare_tuple')}"
+        if name.startswith("___run_settings") and "mix_part" in symbols:
+            symbols = [*symbols[:-1], "MIX", "mix_part"]  # A share cannot follow another setting.
+        sentence = self.symbols(method, symbols)
+        # Before an operator of arithmetic, `any(...)` starts `any (N) * 2 of`.
+        return f"({sentence})" if method == "quantifier_call" else sentence
 
     def symbols(self, method: str, symbols: list[str]) -> str:
         parts = []
@@ -232,7 +241,7 @@ class _Sentence:
             else:
                 parts.append(self.symbol(symbol))
             # Where two expressions adjoin, a space says which of them a bracket or a sign is in.
-            if before == "postfix" and symbol in ("LPAR", "LSQB"):
+            if before in _BEFORE_BRACKETS and symbol in ("LPAR", "LSQB"):
                 parts[-2:] = ["".join(parts[-2:])]
             elif before == "operand" and parts[-1].startswith("-"):
                 parts[-1] = f"({parts[-1]})"

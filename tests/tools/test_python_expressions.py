@@ -7,6 +7,7 @@ import pytest
 
 from planc.cli.main import main
 from planc.tools.diff.change import Verdict
+from planc.tools.format import format_source
 from support.running import ran
 
 from .diff.test_weaker_edits import verdicts
@@ -26,6 +27,16 @@ client jobs {
   submit(kind, priority = 0, queue = "main") POST "/" json [kind, priority, queue] returns json
 }
 
+"""
+LOAD = """
+client poll {
+  first() GET "/1"
+  other() GET "/2"
+}
+
+workload load on api {
+  client poll
+}
 """
 HELPERS = """
 import asyncio
@@ -115,7 +126,7 @@ def test_a_failed_all_shows_the_item_that_broke_it(project):
 @pytest.mark.parametrize(
     "value",
     [
-        '["x" * 1000000 for i in 1..100]',
+        '[large for large in ["x" * 1000000] for i in 1..300]',
         "range(10 ** 12)",
         "[i for i in 1..10 ** 12]",
         '10 ** 12 * "x"',
@@ -150,7 +161,6 @@ def test_named_arguments_reach_their_parameters(planc):
     ("line", "advice"),
     [
         ("expect sorted(rows, key = lambda r: r.id) == rows", "sorted(rows by price)"),
-        ("expect len(set(rows.id)) == 2", "sorted(distinct(x))"),
         ("let more = rows.append(1)", "set rows = rows + [ITEM]"),
         ('expect "%d" % 1 == "1"', "with braces"),
         ("expect not rows", "count(...) > 0"),
@@ -194,6 +204,19 @@ def test_show_and_lint_read_a_comprehension(planc):
 
 ALL = "expect all(r.id > 0 for r in rows if r.id != 7)"
 PAIRS = "for a, b in zip(rows.id, rows.text) { expect a != none }"
+FORMS = """let low, high = rows.id
+  let seen = { **rows[0], size: 1 }
+  set seen.tags["a"] = low
+  set high = 3
+  expect { seen.size, high } <= { x for x in rows.id } and "{low:03}" == "001"
+  expect count(any (high - 1) // 2 of api) == 1 and ready(api)
+  run load for 5s
+  for op in ["first", "other"] { expect p95 latency of op after (rows[0].id * 1s) < 1s }"""
+EDITS_OF_FORMS = (
+    ("low, high", "high, low"), ("**rows[0]", "**rows[1]"), ('["a"]', '["b"]'),
+    ("set high", "set low"), ("size, high }", "size }"), (":03", ":04"), ("// 2", "// 3"),
+    (', "other"]', "]"), ("(rows[0]", "(rows[1]"),
+)  # fmt: skip
 
 
 @pytest.mark.parametrize(
@@ -239,3 +262,24 @@ def test_diff_ranks_the_limits_of_a_chain(tmp_path, middle):
 )
 def test_diff_ignores_names_of_items_and_of_arguments(tmp_path, old, new):
     assert verdicts(tmp_path, plan(old), plan(new)) <= {Verdict.NEUTRAL}
+
+
+@pytest.mark.parametrize(("old", "new"), EDITS_OF_FORMS)
+def test_diff_sees_an_edit_of_each_form(tmp_path, old, new):
+    found = verdicts(tmp_path, plan(FORMS) + LOAD, plan(FORMS.replace(old, new)) + LOAD)
+
+    assert not found <= {Verdict.NEUTRAL, Verdict.STRONGER}
+
+
+@pytest.mark.process
+def test_the_tools_read_sets_formats_and_several_names(planc):
+    text = plan(FORMS).replace("scenario", "let first_id, _ = 1, 2\n\nscenario", 1)
+    text = text.replace("set high = 3", "set high = first_id") + LOAD
+    unformatted = text.replace("**rows", "** rows").replace(
+        "{ seen.size, high }", "{seen.size,high}"
+    )
+
+    assert format_source(unformatted) == format_source(text)
+    assert all(line.strip() in format_source(text) for line in FORMS.splitlines()[:3])
+    assert planc("lint", text).count("unused") == 1  # The client `jobs`.
+    assert "{low:03}" in planc("show", text)

@@ -238,7 +238,7 @@ class Expressions:
             names, key = self.in_loops, _item_key(whole.name)
         else:
             names, key = self.local, self.reference(whole).flat
-        return names and names.find(reduce(part_key, positions, key))
+        return None if names is None else names.find(reduce(part_key, positions, key))
 
     def operand(self, expression: m.Expression) -> Code:
         """Lower an operand, which must not become a plain list, dict or string."""

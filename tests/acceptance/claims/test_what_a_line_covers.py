@@ -169,9 +169,10 @@ def test_each_scenario_has_the_verdict_of_its_text(project: Path, table: dict[st
     assert dict(zip(table, verdicts, strict=True)) == table
 
 
-def test_a_pass_names_the_node_that_it_leaves_out(project: Path) -> None:
+def test_a_check_names_the_node_that_it_lacks(project: Path) -> None:
     [summary] = ran(project, plan_of(f"when n2.running {{ crash n2 }}; {LOWEST}"))
-    assert "nodes(c).status lacks n2, which is down" in summary.expectations[0].measured
+    assert summary.verdict == "failed"
+    assert "nodes(c).status.count lacks n2, which is down" in summary.expectations[0].measured
 
 
 @pytest.mark.parametrize("check", [LOWEST, "eventually within 1s same(nodes(c).status.count)"])

@@ -17,8 +17,8 @@ pytestmark = pytest.mark.process
 
 NAMES = {**VALUES, "true": True, "false": False, "none": None}
 OPERANDS = (
-    "three", "zero", "0.1", "word", "empty", "yes", "false", "none", "numbers", "nothing", "prices",
-    "(1, 2)", "set(numbers)", "prices.keys()",
+    "three", "zero", "0.1", "word", "empty", "yes", "false", 'prices.get("z")', "numbers",
+    "nothing", "prices", "(1, 2)", "set(numbers)", "prices.keys()",
 )  # fmt: skip
 COMPARISONS = ("A == B", "A != B", "A < B", "A <= B", "A in B")
 LOGIC = ("A and B", "A or B")
@@ -56,9 +56,9 @@ def explaining_rows(form: str, a: object, b: object) -> list[str]:
         "A tuple": not types.isdisjoint({tuple, VIEW}),
         "`x or y`": form in LOGIC and types != {bool},
         "[Unlike types": form in COMPARISONS and len(compared) > 1,
-        "[A condition": form in WITH_CONDITION and not isinstance(b, bool | None),
+        "[A condition": (form in WITH_CONDITION and not isinstance(b, bool | None))
+        or (form in OTHERS and bool in types),
         "[Decimals": form in OTHERS and float in map(type, used),
-        "[A set]": form in TEXTS and set in types,
     }
     return [row for row, holds in applies.items() if holds]
 
@@ -89,4 +89,4 @@ def test_a_row_explains_each_difference(project, seed: int) -> None:
 
     differences = [each for each, result in found.items() if result != "passed"]
     assert [each for each in differences if not rows[each]] == []
-    assert 0 < len(differences) < len(found) / 2
+    assert min(len(differences), len(found) - len(differences)) > 50

@@ -42,6 +42,8 @@ BODIES = {
     ],
     "warning PLC0331": [
         "expect r.json.percent >= 99%",
+    ],
+    "error PLC0331": [
         "let limit = 2s; expect limit > n1.status.lag",
         "expect r.json.end - r.json.start in 1s..2s",
     ],

@@ -138,6 +138,7 @@ def test_every_limit_is_tested() -> None:
         limits.STRETCH,
         limits.LOCAL_NODES,
         limits.PATTERN_TIME,
+        limits.EVALUATION_MEMORY,
         limits.REPLY_SIZE,
         limits.USE_CHAIN,
         limits.DECLARATION_CHAIN,

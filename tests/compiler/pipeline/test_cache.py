@@ -70,7 +70,7 @@ def test_a_change_with_the_same_size_and_time_invalidates(project: Files) -> Non
     path.write_text(PLAN.replace("10/s", "20/s"))
     os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
 
-    assert "20.0" in (compile(root=project.root).plans[0].text or "")
+    assert "20/s" in (compile(root=project.root).plans[0].text or "")
 
 
 def test_a_new_shadowing_library_invalidates(project: Files) -> None:

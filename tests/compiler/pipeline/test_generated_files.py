@@ -37,13 +37,13 @@ def test_an_up_to_date_module_is_not_touched(project: Files) -> None:
 
 def test_an_edited_module_is_stale_and_the_diff_says_how(project: Files) -> None:
     write(compile(root=project.root))
-    project.write(MODULE, project.read(MODULE).replace("5.0", "6.0"))
+    project.write(MODULE, project.read(MODULE).replace('"5s"', '"6s"'))
 
     found = drift(compile(root=project.root))
 
     assert [each.kind for each in found] == ["stale"]
-    assert "\n-    async with s.run(load, seconds=6.0) as run:" in diff(found)
-    assert "\n+    async with s.run(load, seconds=5.0) as run:" in diff(found)
+    assert '\n-    async with s.run(load, seconds=planc.quantity("6s")) as run:' in diff(found)
+    assert '\n+    async with s.run(load, seconds=planc.quantity("5s")) as run:' in diff(found)
 
 
 def test_stale_bytecode_is_removed(project: Files) -> None:
@@ -54,7 +54,7 @@ def test_stale_bytecode_is_removed(project: Files) -> None:
     )
     kept = [Path(py_compile.compile(str(path)) or "") for path in (module, other)]
     # Python compares only the size and the modification time in whole seconds.
-    project.write(MODULE, project.read(MODULE).replace("5.0", "6.0"))
+    project.write(MODULE, project.read(MODULE).replace('"5s"', '"6s"'))
 
     write(compile(root=project.root))
 

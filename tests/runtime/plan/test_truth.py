@@ -166,5 +166,5 @@ def test_no_statement_lets_an_invalid_comparison_pass(
         if each.verdict.value != "inconclusive" or "compares a number" not in each.because
     ]
     assert unnoticed == []
-    assert untyped.verdict.value == "passed"
-    assert any("but it is a string" in each for each in untyped.remarks)
+    assert untyped.verdict.value == "inconclusive"
+    assert "which is no condition" in untyped.because

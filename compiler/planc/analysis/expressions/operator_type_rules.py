@@ -104,7 +104,7 @@ def _continued_window(
     if written is None or owner is None or owner.window is None:
         return None
     side = "since" if owner.window.until is None and owner.window.end is None else "until"
-    moment = getattr(owner.window, side)
+    moment: m.Expression = getattr(owner.window, side)
     is_of_measures = any(isinstance(each, m.Measure) for each in m.walk(right))
     if not isinstance(moment, m.TypedExpression) or is_of_measures:
         return None

@@ -20,7 +20,6 @@ from planc_vocabulary.scenario_facts import VALUE_FIELD
 _WORDS_FOR_BODY = ("body", "data", "response", "result", "reply", "payload")
 _WORDS_FOR_NONE = ("null", "nil", "None", "undefined")
 OTHER_FORMS = {
-    "set": "`sorted(distinct(x))` gives each item once, in an order that `==` can compare",
     "map": "write a comprehension, as in `[int(x) for x in rows]`",
     "filter": "write a comprehension, as in `[x for x in rows if x > 0]`",
     "pow": "write `x ** y`",

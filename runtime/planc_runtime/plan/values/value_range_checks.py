@@ -7,8 +7,8 @@ from typing import Any
 from planc_runtime.errors import CannotRun
 from planc_vocabulary.limits import CONSTANT_SIZE, DIGITS, VALUE_DEPTH, Limit
 
-_CHARACTERS_PER_ITEM = 64
-"""An item takes about as much memory as this many characters, so a value may have 1 GiB of text."""
+_CHARACTERS_PER_ITEM = 16
+"""An item takes at least as much memory as this many characters."""
 
 
 def check_limit[Number: (int, float)](limit: Limit, value: Number) -> Number:

@@ -21,7 +21,7 @@ class ValueSet(list[Any]):
     def __ne__(self, other: object) -> bool:
         return not self == other
 
-    __hash__ = None  # type: ignore[assignment]
+    __hash__ = None
 
 
 class RecordView(ValueSet):

@@ -13,7 +13,7 @@ from planc.syntax.lexer import Lexer
 from planc.syntax.parser_cache import load_parser
 
 LITERALS = {"text", "number", "record", "list", "NUMBER", "QUANTITY"}
-_VALUES = {"expr", "operand", "range", "targets", "target", "mark_name", *LITERALS}
+_VALUES = {"expr", "operand", "range", "targets", "target", "mark_name", "moment", *LITERALS}
 _WRAPPERS = {"interpolation", "observed"}
 """Rules that only pass an expression on, which the parser does without a callback."""
 

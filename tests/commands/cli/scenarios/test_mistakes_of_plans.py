@@ -125,8 +125,16 @@ def test_a_lost_write_fails_although_another_fault_was_not_applied(run):
         'repeat until call kv.read("a") has value == 1 within 30s { wait 1s }',
     ],
 )
-def test_a_type_error_ends_a_wait_at_once(run, wait):
+def test_a_wait_goes_on_past_a_wrong_type_from_the_system(run, wait):
     summary = run(f'call kv.write("a", "one")\n{wait}')
+
+    assert summary.verdict == "failed"
+    assert "compares a string" in summary.because
+    assert summary.duration >= 30
+
+
+def test_a_type_error_of_the_plan_ends_a_wait_at_once(run):
+    summary = run("let a = 1\nset a = env.PATH\neventually within 30s n1.running and a > 1")
 
     assert summary.verdict == "inconclusive"
     assert "compares a string" in summary.because

@@ -96,39 +96,39 @@ def check(project: Path, cases: dict[str, str], on: str = "sim") -> list[Scenari
 
 WRITE = 'call kv.write("a", 1) on n1'
 DIFFERENT = (
-    f'{WRITE}; call kv.write("a", 2) on n2, n3; let r = http GET "{{url(nodes(store), http)}}/kv/a"'
+    f'{WRITE}; call kv.write("a", 2) on all of [n2, n3]; '
+    'let r = http GET "{url(nodes(store), http)}/kv/a"'
 )
 SEEN = 'expect log(n1) contains "PUT" and log(n2) contains "PUT" and log(n3) contains "PUT"'
 
 
 def test_every_named_node_gets_the_request(project: Path) -> None:
     cases = {}
-    for target in ("all of store", "each of store", "n1, n2, n3", "any 3 of nodes(store)"):
+    for target in ("all of store", "each of store", "all of [n1, n2, n3]", "all of any 3 of store"):
         cases[f'call kv.write("a", 1) on {target}; {SEEN}'] = "passed"
         cases[f'{WRITE}; expect call kv.read("a") on {target} has value == 1'] = "failed: on n2"
     read = 'call kv.read("a") on all of store'
     cases |= {
         f"{WRITE}; eventually within 1s {read} has value == 1": "failed",
         f"{WRITE}; wait until {read} has value == 1 within 1s": "failed: on n3",
-        f'call kv.write("a", 1) on n1, n2, n3; expect {read} has value == 1': "passed",
-        f'over 1s {{ call kv.write("a", 1) on running(store) }}; {SEEN}': "passed",
+        f'call kv.write("a", 1) on all of store; expect {read} has value == 1': "passed",
+        f'over 1s {{ call kv.write("a", 1) on all of running(store) }}; {SEEN}': "passed",
         'call kv.write("n3", 1) on all of store': "failed: 409 on n3",
-        'expect call kv.write("n1", 1) on n1, n2 fails': "failed: on n2",
-        'pause n1, n2; expect call kv.read("a") on n1, n2 times out': "passed",
-        'pause n1; expect call kv.read("a") on n1, n2 times out': "failed: on n2",
-        'let x = call kv.read("same") on all of store; expect x == 1': "passed",
-        f"{WRITE}; let x = {read}; expect x == 1": "failed: on n2: x was none",
-        f'{WRITE}; let x = {read}; expect x.outcome == "ok"': "passed",
-        f"{WRITE}; let x = {read}; expect (x or none) == none": "failed: on n1",
-        f"{WRITE}; let x = {read}; expect x != 2": "passed",
-        f"{WRITE}; let x = {read}; expect x != 1": "failed: on n1",
-        f"{WRITE}; let x = {read}; expect same([x])": "failed: disagree",
-        f"{WRITE}; let x = {read}; for y in x {{ expect y != 2 }}": "failed: for n in nodes(",
-        f'{DIFFERENT}; expect r.json matches schema {{ value: "integer" }}': "passed",
-        f'{DIFFERENT}; expect r.json matches schema {{ value: "string" }}': "failed: on http://",
+        'expect call kv.write("n1", 1) on all of [n1, n2] fails': "failed: on n2",
+        'pause n1, n2; expect call kv.read("a") on all of [n1, n2] times out': "passed",
+        'pause n1; expect call kv.read("a") on all of [n1, n2] times out': "failed: on n2",
+        'let x = call kv.read("same") on all of store; expect all(x == 1)': "passed",
+        f"{WRITE}; let x = {read}; expect all(x == 1)": "failed",
+        f'{WRITE}; let x = {read}; expect all(x.outcome == "ok")': "passed",
+        f"{WRITE}; let x = {read}; expect x == [1, none, none]": "passed",
+        f"{WRITE}; let x = {read}; expect same(x)": "failed",
+        f"{WRITE}; let x = {read}; for y in x {{ expect y != 2 }}": "passed",
+        f"{WRITE}; let x = {read}; for y in x {{ expect y != 1 }}": "failed",
+        f'{DIFFERENT}; expect r[0].json matches schema {{ value: "integer" }}': "passed",
+        f'{DIFFERENT}; expect r[2].json matches schema {{ value: "string" }}': "failed",
         'http PUT "{url(nodes(store), http)}/kv/a/1"; ' + SEEN: "passed",
         'expect http PUT "{url(nodes(store), http)}/kv/n2/1" fails': "failed",
-        'let r = http GET "{url(nodes(store), http)}/kv/same"; expect r.json.value == 1': "passed",
+        'let r = http GET "{url(nodes(store))}/kv/same"; expect all(r.json.value == 1)': "passed",
         # A cluster by its name is one service, which the client's route reaches once.
         f'call kv.write("a", 1) on store; {SEEN}': "failed",
     }
@@ -212,11 +212,11 @@ def test_empty_loops_targets_and_branches_are_inconclusive(project: Path) -> Non
         "over 1s { for n in leaders(store) { crash n } }": f"inconclusive: {empty}",
         "repeat count(leaders(store)) times { restart n1 }": f"inconclusive: {empty}",
         "for xs in [[], [1]] { for x in xs { expect n1.index >= x } }": "passed",
-        'call kv.read("a") on leaders(store)': "inconclusive: no request was sent",
-        'expect call kv.read("a") on leaders(store) fails': "inconclusive: no request was sent",
+        'call kv.read("a") on all of leaders(store)': "inconclusive: no request was sent",
+        'expect call kv.read("a") on all of leaders(store) fails': "inconclusive: no request",
         'expect no log line of leaders(store) matches "saw"': "inconclusive",
         "crash n1; crash any 3 of running(store)": "inconclusive: had only 2",
-        'crash n1; call kv.read("a") on any 3 of running(store)': "inconclusive: had only 2",
+        'crash n1; call kv.read("a") on all of any 3 of running(store)': "inconclusive: had only 2",
         "when not n1.running { expect n2.running }": "inconclusive: no expectation was evaluated",
     }
     check(project, cases)
