@@ -25,6 +25,7 @@ from planc_runtime.plan.expressions.expr import (
     value_of,
 )
 from planc_runtime.plan.expressions.node_targets import AnyOf, InRole, NodeGroup, OneNode
+from planc_runtime.plan.expressions.type_errors import origin_of, source_of
 from planc_runtime.plan.expressions.written_cells import with_texts
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.variables import Argument, Variable
@@ -40,7 +41,6 @@ lazy from planc_runtime.plan.expressions.empty_lists import (
     vacuous_part,
 )
 lazy from planc_runtime.plan.expressions.loop_items import loop_items
-lazy from planc_runtime.plan.expressions.type_errors import origin_of, source_of
 
 
 @dataclass(slots=True)

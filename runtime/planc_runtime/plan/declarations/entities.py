@@ -13,10 +13,12 @@ from planc_runtime.plan.declarations.flows import Flow, FlowCall
 from planc_runtime.plan.declarations.lifecycle_settings import Args, Dependency, Job, RestartPolicy
 from planc_runtime.plan.declarations.requests import Request
 from planc_runtime.plan.expressions.expr import Expr
+from planc_runtime.plan.expressions.type_errors import source_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.actions import Action
 from planc_runtime.plan.values.nodeset import NodeSet
 from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.sources import Source
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names
 
 
@@ -486,3 +488,6 @@ class StateMachine:
 def depends_on(cluster: Cluster | str, condition: str = "ready") -> Dependency:
     """Declare that a cluster starts after another one has started, is ready or has completed."""
     return Dependency(cluster if isinstance(cluster, str) else cluster.name, condition)
+
+
+source_of.register(Mock, lambda *_: Source.EXCHANGE)

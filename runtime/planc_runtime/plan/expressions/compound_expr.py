@@ -25,6 +25,15 @@ from planc_runtime.plan.expressions.expr import (
     subexpressions,
     value_of,
 )
+from planc_runtime.plan.expressions.type_errors import (
+    highest_source,
+    is_shaped,
+    origin_of,
+    register_containers,
+    source_of,
+    source_of_parts,
+    type_error,
+)
 from planc_runtime.plan.expressions.written_cells import inserted_text, inserted_value
 from planc_runtime.plan.values.cell_texts import as_typed, texts_at
 from planc_runtime.plan.values.evaluation_errors import (
@@ -41,6 +50,7 @@ from planc_runtime.plan.values.nodeset import flat
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.responses import holding
 from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.sources import Source
 from planc_runtime.plan.values.value_formatting import show
 lazy from planc_runtime.plan.expressions.truth import (
     LIST_CONDITIONS,
@@ -49,7 +59,6 @@ lazy from planc_runtime.plan.expressions.truth import (
     is_true,
     require_no_conditions,
 )
-lazy from planc_runtime.plan.expressions.type_errors import origin_of, type_error
 
 _OF_ITEMS = frozenset({"sorted", "min", "max", "sum"})
 _OF_TEXT = frozenset({"str", "text", "base64", "url_encode", "crlf", "unescape", "unique_key"})
@@ -609,3 +618,25 @@ def items(members: Sequence[Any]) -> Expr:
 def between(low: Any, high: Any) -> Expr:
     """Build a range from which a value is sampled."""
     return Between(low, high)
+
+
+_SELECTING = frozenset({"first", "last", "min", "max", ".get"})
+_REARRANGING = frozenset(
+    {"sorted", "reversed", "slice", "distinct", "list", "dict", "zip", "enumerate", "without"}
+    | {"set", "merged", "replaced", ".values", ".items"}
+)
+
+register_containers(Items, Record, ComputedRecord)
+source_of.register(OrNone, source_of_parts)
+source_of.register(IfElse, lambda part, scope: highest_source((part.then, part.otherwise), scope))
+is_shaped.register(Call, lambda part: part.name in _REARRANGING)
+
+
+@source_of.register(Call)
+def _source_of_call(part: Call, scope: Scope) -> Source:
+    match part:
+        case Call(name="json", arguments=(Expr(),)):
+            return Source.SYSTEM
+        case _ if part.name in _SELECTING | _REARRANGING:
+            return source_of_parts(part, scope)
+    return Source.PLAN

@@ -36,6 +36,7 @@ from planc_runtime.plan.expressions.expr import (
     subexpressions,
     value_of,
 )
+from planc_runtime.plan.expressions.type_errors import is_shaped, source_of, source_of_parts
 from planc_runtime.plan.values.comparisons import LONG_LIST, with_type
 from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, WrongType
 from planc_runtime.plan.values.evaluation_meter import Meter
@@ -55,7 +56,6 @@ lazy from planc_runtime.plan.expressions.loop_analysis import (
 )
 lazy from planc_runtime.plan.expressions.loop_items import loop_items
 lazy from planc_runtime.plan.expressions.truth import Truths, is_true
-lazy from planc_runtime.plan.expressions.type_errors import source_of
 lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 lazy from planc_runtime.plan.values.list_index import without_unequal
 
@@ -595,3 +595,15 @@ def item(name: str) -> Expr:
 def unpacked(name: str, whole: Any, position: int, *, of: int) -> Expr:
     """Refer to one of the names that take the item of a loop apart."""
     return Unpacked(name, whole, position, of)
+
+
+source_of.register(Item, Item.source)
+source_of.register(Unpacked, source_of_parts)
+is_shaped.register(Comprehension, lambda _: True)
+
+
+@source_of.register(Comprehension)
+def _source_of_items(part: Comprehension, scope: Scope) -> Source:
+    for loop in part.loops:
+        scope = with_source(scope, loop, source_of(loop.values, scope))
+    return source_of(part.item, scope)

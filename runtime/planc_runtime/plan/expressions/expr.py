@@ -18,6 +18,15 @@ from typing import Any, ClassVar, NoReturn
 
 from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.exchange import Quote
+from planc_runtime.plan.expressions.type_errors import (
+    BODIES,
+    OF_EXCHANGES,
+    comparison_error,
+    is_shaped,
+    source_of,
+    source_of_parts,
+    type_error,
+)
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.values.ambiguous_names import IS_KEY
@@ -46,7 +55,6 @@ from planc_runtime.plan.values.value_sets import ValueSet
 from planc_vocabulary import decimals
 from planc_vocabulary.limits import CONSTANT_SIZE, DIGITS, VALUE_SIZE
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
-lazy from planc_runtime.plan.expressions.type_errors import comparison_error, type_error
 
 
 class Binding(IntEnum):
@@ -735,3 +743,43 @@ def let(name: str, value: Any) -> Expr:
 def var(name: str) -> Expr:
     """Refer to a name of the enclosing scope."""
     return Var(name)
+
+
+source_of.register(CallResult, lambda *_: Source.RESULT)
+is_shaped.register(NamedValue, lambda part: part.is_shaped or None)
+
+
+@source_of.register(NamedValue)
+def _source_of_name(part: NamedValue, scope: Scope) -> Source:
+    return max(part.source, source_of(part.known, scope))
+
+
+@source_of.register(Var)
+def _source_of_variable(part: Var, scope: Scope) -> Source:
+    return Source.SYSTEM if part.name in BODIES else Source.PLAN
+
+
+@source_of.register(Binary)
+def _source_of_operator(part: Binary, scope: Scope) -> Source:
+    return source_of_parts(part, scope) if part.symbol == "+" else Source.PLAN
+
+
+@source_of.register(Field)
+def _source_of_field(part: Field, scope: Scope) -> Source:
+    source, key = source_of(part.owner, scope), part.key
+    if source is Source.SYSTEM or not isinstance(key, str):
+        return source
+    if source is Source.EXCHANGE and key == "requests":  # Those of a mock.
+        return source
+    if source is Source.EXCHANGE:
+        return Source.SYSTEM if key in BODIES else Source.PLAN
+    if source is Source.RESULT and key not in OF_EXCHANGES:
+        return Source.SYSTEM
+    if source is Source.RESULT or key == "status":
+        with suppress(Missing):
+            owner = held_of(part.owner, scope)
+            returned = owner.known if isinstance(owner, CallResult) else None
+            is_returned = isinstance(returned, Mapping) and key in returned
+            if isinstance(owner, NodeSet) or is_returned:
+                return Source.SYSTEM
+    return Source.PLAN

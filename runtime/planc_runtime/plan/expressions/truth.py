@@ -4,13 +4,13 @@ from collections.abc import Mapping, Set
 from typing import Any
 
 from planc_runtime.plan.expressions.expr import NamedValue, describe, value_of
+from planc_runtime.plan.expressions.type_errors import source_of, type_error
 from planc_runtime.plan.values.comparisons import with_type
 from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, Undecided, WrongType
 from planc_runtime.plan.values.nodeset import Each, NodeSet
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.responses import NoValue
 from planc_runtime.plan.values.scope import Scope
-lazy from planc_runtime.plan.expressions.type_errors import source_of, type_error
 
 QUANTIFIERS = ("all", "any")
 LIST_CONDITIONS = (*QUANTIFIERS, "same")

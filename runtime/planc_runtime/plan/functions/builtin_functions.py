@@ -25,17 +25,18 @@ from planc_runtime.plan.expressions.expr import (
     value_of,
 )
 from planc_runtime.plan.expressions.node_targets import AsNodes, nodes_in, with_port
+from planc_runtime.plan.expressions.type_errors import register_containers, source_of, type_error
 from planc_runtime.plan.values.comparisons import InvalidComparison, NodeTexts, equal
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.nodeset import Each, NodeSet, NodeView, Records, flat
 from planc_runtime.plan.values.patterns import python_pattern
 from planc_runtime.plan.values.responses import holding, opened
 from planc_runtime.plan.values.scope import COOKIE_JAR, Scope
+from planc_runtime.plan.values.sources import Source
 from planc_runtime.plan.values.value_formatting import as_text, show
 from planc_vocabulary.decimals import add, parse_decimal, plain_number, total
 from planc_vocabulary.port_selection import port_number
 lazy from planc_runtime.interfaces.unit_formatting import show_literal
-lazy from planc_runtime.plan.expressions.type_errors import type_error
 lazy from planc_runtime.plan.functions.dates import date_after
 lazy from planc_runtime.plan.html.elements import Document
 lazy from planc_runtime.plan.html.escapes import unescaped, with_crlf
@@ -719,3 +720,7 @@ def _ports_in(operand: Any) -> Iterator[str]:
 def peers(template: Any, separator: Any = ",", split: bool = False, when: Any = True) -> Expr:
     """Expand a template for each node of the cluster. It can use name, ip, port and index."""
     return Peers(template, separator, split, when)
+
+
+register_containers(SortedBy)
+source_of.register(StatusOf, lambda *_: Source.SYSTEM)
