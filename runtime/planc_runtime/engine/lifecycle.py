@@ -11,7 +11,6 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from planc_host.held_stops import holding_stops
-from planc_runtime.backend_support.interruptible_loop import is_interrupted
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.explain.idle_clusters import describe_idle_clusters
@@ -59,6 +58,7 @@ from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, is_judged
+lazy from planc_runtime.backend_support import interruptible_loop
 lazy from planc_runtime.engine.explain.hang_traces import describe_hangs
 lazy from planc_runtime.engine.explain.hanging_nodes import hanging_nodes
 lazy from planc_runtime.engine.startup.environment_advice import environment_advice
@@ -103,7 +103,8 @@ class Lifecycle:
     async def run(self, parameters: Mapping[str, Any]) -> None:
         now = asyncio.get_running_loop().time
         remaining = partial(self.time_limit.left_for_patterns, now)
-        with patterns.limited(remaining), evaluation_meter.limited(remaining, is_interrupted):
+        meter = evaluation_meter.limited(remaining, lambda: interruptible_loop.is_interrupted())
+        with patterns.limited(remaining), meter:
             await self._run(parameters)
 
     async def _run(self, parameters: Mapping[str, Any]) -> None:

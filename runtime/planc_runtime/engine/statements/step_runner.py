@@ -56,6 +56,7 @@ from planc_runtime.interfaces.exchange import RequestFailed, examples_in
 from planc_runtime.plan.declarations.requests import NOTHING
 from planc_runtime.plan.expressions.call_conditions import UNSENT_HELP, CallCondition
 from planc_runtime.plan.expressions.expr import CallResult, Expr, NamedValue, describe, value_of
+from planc_runtime.plan.expressions.type_errors import Source
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.actions import Step
 from planc_runtime.plan.statements.cross_service import Agrees, Appears
@@ -66,7 +67,6 @@ from planc_runtime.plan.statements.expectations import (
     NoLogLine,
     judges_load,
 )
-from planc_runtime.plan.values.sources import Source
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
 from planc_vocabulary.result_kinds import ResultKind

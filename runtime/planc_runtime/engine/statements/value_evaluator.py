@@ -25,7 +25,7 @@ from planc_runtime.plan.expressions.expr import (
     value_of,
 )
 from planc_runtime.plan.expressions.node_targets import AnyOf, InRole, NodeGroup, OneNode
-from planc_runtime.plan.expressions.type_errors import origin_of, source_of
+from planc_runtime.plan.expressions.type_errors import Source, origin_of, source_of
 from planc_runtime.plan.expressions.written_cells import with_texts
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.variables import Argument, Variable
@@ -33,7 +33,6 @@ from planc_runtime.plan.values.cell_texts import texts_at
 from planc_runtime.plan.values.evaluation_errors import Missing, Undecided, WrongItems, WrongType
 from planc_runtime.plan.values.nodeset import NodeSet, NodeView
 from planc_runtime.plan.values.scope import Scope
-from planc_runtime.plan.values.sources import Source
 lazy from planc_runtime.plan.expressions.call_results import quotes_in
 lazy from planc_runtime.plan.expressions.empty_lists import (
     QuantifiedValue,

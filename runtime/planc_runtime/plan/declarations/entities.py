@@ -13,12 +13,11 @@ from planc_runtime.plan.declarations.flows import Flow, FlowCall
 from planc_runtime.plan.declarations.lifecycle_settings import Args, Dependency, Job, RestartPolicy
 from planc_runtime.plan.declarations.requests import Request
 from planc_runtime.plan.expressions.expr import Expr
-from planc_runtime.plan.expressions.type_errors import source_of
+from planc_runtime.plan.expressions.type_errors import Source, source_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.actions import Action
 from planc_runtime.plan.values.nodeset import NodeSet
 from planc_runtime.plan.values.scope import Scope
-from planc_runtime.plan.values.sources import Source
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names
 
 

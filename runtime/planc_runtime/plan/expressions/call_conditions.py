@@ -19,10 +19,10 @@ from planc_runtime.plan.expressions.expr import (
     only_expressions,
     prefetch,
 )
+from planc_runtime.plan.expressions.type_errors import Source
 from planc_runtime.plan.statements.actions import Action, Step
 from planc_runtime.plan.values.evaluation_errors import Missing, NotObserved
 from planc_runtime.plan.values.scope import Scope, response_name
-from planc_runtime.plan.values.sources import Source
 lazy from planc_runtime.plan.expressions.status_code_extraction import awaited_statuses
 lazy from planc_runtime.plan.expressions.truth import is_true
 lazy from planc_runtime.plan.expressions.value_diff import evidence_lines

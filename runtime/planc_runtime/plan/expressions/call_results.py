@@ -10,11 +10,11 @@ from typing import Any
 from planc_runtime.interfaces.exchange import EXAMPLES, Quote
 from planc_runtime.plan.expressions.call_conditions import CallCondition, CallOutcome
 from planc_runtime.plan.expressions.expr import CallResult, Expr, NamedValue
+from planc_runtime.plan.expressions.type_errors import Source
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.values.nodeset import Each
 from planc_runtime.plan.values.responses import holding
 from planc_runtime.plan.values.scope import Scope
-from planc_runtime.plan.values.sources import Source
 
 
 @dataclass(frozen=True, eq=False, slots=True)

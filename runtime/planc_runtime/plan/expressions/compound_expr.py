@@ -26,6 +26,7 @@ from planc_runtime.plan.expressions.expr import (
     value_of,
 )
 from planc_runtime.plan.expressions.type_errors import (
+    Source,
     highest_source,
     is_shaped,
     origin_of,
@@ -50,7 +51,6 @@ from planc_runtime.plan.values.nodeset import flat
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.responses import holding
 from planc_runtime.plan.values.scope import Scope
-from planc_runtime.plan.values.sources import Source
 from planc_runtime.plan.values.value_formatting import show
 lazy from planc_runtime.plan.expressions.truth import (
     LIST_CONDITIONS,

@@ -36,7 +36,7 @@ from planc_runtime.plan.expressions.expr import (
     subexpressions,
     value_of,
 )
-from planc_runtime.plan.expressions.type_errors import is_shaped, source_of, source_of_parts
+from planc_runtime.plan.expressions.type_errors import Source, is_shaped, source_of, source_of_parts
 from planc_runtime.plan.values.comparisons import LONG_LIST, with_type
 from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, WrongType
 from planc_runtime.plan.values.evaluation_meter import Meter
@@ -44,7 +44,6 @@ from planc_runtime.plan.values.nodeset import Each, FilteredOut, NodeSet, Reques
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.responses import Holding, holding, opened
 from planc_runtime.plan.values.scope import Scope
-from planc_runtime.plan.values.sources import Source
 from planc_runtime.plan.values.value_formatting import show
 from planc_runtime.plan.values.value_range_checks import check_limit, size_of
 from planc_vocabulary.limits import CONSTANT_SIZE

@@ -21,6 +21,7 @@ from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.plan.expressions.type_errors import (
     BODIES,
     OF_EXCHANGES,
+    Source,
     comparison_error,
     is_shaped,
     source_of,
@@ -48,7 +49,6 @@ from planc_runtime.plan.values.instants import Instant, with_instants
 from planc_runtime.plan.values.nodeset import Each, NodeSet, TestedName, field_of
 from planc_runtime.plan.values.responses import Holding, NoValue, Response, holding, opened
 from planc_runtime.plan.values.scope import Scope, response_name
-from planc_runtime.plan.values.sources import Source
 from planc_runtime.plan.values.value_formatting import show
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_runtime.plan.values.value_sets import ValueSet

@@ -6,6 +6,7 @@ doubt makes a check inconclusive, and never fails it.
 """
 
 from collections.abc import Iterable, Mapping
+from enum import IntEnum, auto
 from functools import singledispatch
 from typing import Any
 
@@ -14,7 +15,6 @@ from planc_runtime.plan.values.evaluation_errors import Incomparable, WrongData,
 from planc_runtime.plan.values.nodeset import Each, NodeSet
 from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.scope import Scope
-from planc_runtime.plan.values.sources import Source
 from planc_runtime.plan.values.value_sets import ValueSet
 
 BODIES = frozenset({"json", "value", "reply", "rows", "message", "messages", "error_details"})
@@ -23,6 +23,18 @@ OF_EXCHANGES = frozenset(
     {"code", "status", "headers", "text", "latency", "outcome", "error"}
     | {"exit", "output", "errors", "changed"}
 )
+
+
+class Source(IntEnum):
+    """Who has chosen the type of a value. A list has the highest source among its items."""
+
+    PLAN = auto()
+    """The plan or planc, as for a literal, a count or an HTTP status."""
+    EXCHANGE = auto()
+    """It is planc's record of a request or a response, in which only the body is the system's."""
+    RESULT = auto()
+    """It is the result of a call: the system's value, with the fields of an exchange."""
+    SYSTEM = auto()
 
 
 @singledispatch

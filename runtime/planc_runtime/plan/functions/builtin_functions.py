@@ -25,14 +25,18 @@ from planc_runtime.plan.expressions.expr import (
     value_of,
 )
 from planc_runtime.plan.expressions.node_targets import AsNodes, nodes_in, with_port
-from planc_runtime.plan.expressions.type_errors import register_containers, source_of, type_error
+from planc_runtime.plan.expressions.type_errors import (
+    Source,
+    register_containers,
+    source_of,
+    type_error,
+)
 from planc_runtime.plan.values.comparisons import InvalidComparison, NodeTexts, equal
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.nodeset import Each, NodeSet, NodeView, Records, flat
 from planc_runtime.plan.values.patterns import python_pattern
 from planc_runtime.plan.values.responses import holding, opened
 from planc_runtime.plan.values.scope import COOKIE_JAR, Scope
-from planc_runtime.plan.values.sources import Source
 from planc_runtime.plan.values.value_formatting import as_text, show
 from planc_vocabulary.decimals import add, parse_decimal, plain_number, total
 from planc_vocabulary.port_selection import port_number

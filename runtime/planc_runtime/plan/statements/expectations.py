@@ -23,10 +23,9 @@ from planc_runtime.plan.expressions.expr import (
     subexpressions,
     value_of,
 )
-from planc_runtime.plan.expressions.type_errors import source_of
+from planc_runtime.plan.expressions.type_errors import Source, source_of
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.scope import Scope
-from planc_runtime.plan.values.sources import Source
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 lazy from planc_runtime.plan.expressions.sent_requests import RequestCollector
 lazy from planc_runtime.plan.schemas.schema import mismatches
