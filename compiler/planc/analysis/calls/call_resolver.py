@@ -12,6 +12,7 @@ from planc.analysis.calls.request_targets import check_one_or_each
 from planc.analysis.expressions.constant_folding import known, value_of
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.expressions.member_access_resolver import HTTP_STATUS
+from planc.analysis.expressions.node_types import NODE_TYPES, is_one_node, is_per_node
 from planc.analysis.expressions.operator_type_rules import check_pattern
 from planc.analysis.expressions.port_checks import check_published_port
 from planc.analysis.names.hidden_field_checks import FieldScope
@@ -105,20 +106,29 @@ class CallResolver:
 
     def result(self, node: n.AnyCall, resolved: m.Call | None) -> Local:
         """Return the local variable that `let x = CALL` defines."""
+        # The fields of several responses are lists.
+        types = {} if self._may_ask_several(resolved) else RESPONSE_FIELD_TYPES
         match node:
             case n.HttpCall():
-                types = RESPONSE_FIELD_TYPES
                 return Local(
                     "variable", "any", node.span, HTTP_RESULT, types=types, is_http_response=True
                 )
             case n.ExecCall():
-                return Local("variable", "any", node.span, EXEC_RESULT, types=RESPONSE_FIELD_TYPES)
+                return Local("variable", "any", node.span, EXEC_RESULT, types=types)
         if isinstance(resolved, m.ClientCall) and self.returns_nothing(resolved):
             operation_name = f"{resolved.client.name}.{resolved.operation}"
             types = dict.fromkeys(self.response_fields(resolved), "any")
             local = Local("variable", "nothing", node.span, what=operation_name, types=types)
             return replace(local, is_http_response=self.is_http(resolved))
         return Local("variable", "any", node.span, is_call_result=isinstance(node, n.ClientCall))
+
+    def _may_ask_several(self, call: m.Call | None) -> bool:
+        match call:
+            case m.ExecCall(on=nodes) if nodes is not None:
+                return not is_one_node(self.resolver.names, nodes)
+            case m.HttpCall(url=m.Template(parts=(m.Apply(type="any") as address, *_))):
+                return is_per_node(address.function) and address.arguments[0].type in NODE_TYPES
+        return False
 
     def is_http(self, call: m.Call) -> bool:
         """Return whether a call ends with an HTTP response."""

@@ -18,11 +18,18 @@ def check_one_or_each(resolver: ResolverBase, written: n.Expr, target: m.Express
     match found := resolver.names.value_of(target):
         case m.Apply(function="group", arguments=(_,)) | m.ListOf(items=(_,)):
             return
-        case m.Apply(function=function) if function in TO_EACH_NODE:
+        case _ if _means_each(resolver, found):
             return
         case m.Apply() | m.ListOf() | m.Comprehension() if found.type == "nodes":
             if not is_one_node(resolver.names, found):
                 _report(resolver, written)
+
+
+def _means_each(resolver: ResolverBase, target: m.Expression) -> bool:
+    match found := resolver.names.value_of(target):
+        case m.Apply(function="leaving_out", arguments=(_, whole)):
+            return _means_each(resolver, whole)
+    return isinstance(found, m.Apply) and found.function in TO_EACH_NODE
 
 
 def _report(resolver: ResolverBase, written: n.Expr) -> None:

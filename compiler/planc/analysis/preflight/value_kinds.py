@@ -77,8 +77,9 @@ class KindInference:
         match expression:
             case m.Interval() | m.Spread():
                 return Kind.RANGE
-            case m.Member(is_http_status=True):
-                return Kind.NUMBER
+            case m.Member(is_http_status=True, value=owner):
+                of_owner = self.of(owner, names)
+                return of_owner if of_owner in (Kind.RESPONSES, Kind.UNKNOWN) else Kind.NUMBER
             case m.Reference(means="item", name=name) if item_name(name) in names:
                 return names[item_name(name)]
             case m.Reference(means="item"):
@@ -148,7 +149,7 @@ class KindInference:
     def of_result(self, call: m.Call | None, names: Kinds) -> Kind:
         if self._asks_several(call, names):
             return Kind.RESPONSES
-        return self.of_one_result(call)
+        return Kind.UNKNOWN if _may_ask_several(call) else self.of_one_result(call)
 
     def of_one_result(self, call: m.Call | None) -> Kind:
         if isinstance(call, m.HttpCall | m.ExecCall):
@@ -208,6 +209,15 @@ def item_name(name: str) -> str:
 
 def _of_item(kind: Kind) -> Kind:
     return next((item for item, of in _LISTS_OF.items() if of is kind), _if_reported(kind))
+
+
+def _may_ask_several(call: m.Call | None) -> bool:
+    match call:
+        case m.ClientCall(on=m.Apply(function=function)):
+            return function in (*TO_EACH_NODE, "leaving_out")
+        case m.HttpCall(url=m.Template(parts=(m.Apply(type="any") as address, *_))):
+            return is_per_node(address.function) and address.arguments[0].type == "nodes"
+    return False
 
 
 def _if_reported(kind: Kind) -> Kind:

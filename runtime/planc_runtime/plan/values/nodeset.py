@@ -133,7 +133,8 @@ class NodeSet:
 
     def __sub__(self, other: Any) -> NodeSet:
         removed = set(_operand(other))
-        return NodeSet(tuple(node for node in self.nodes if node not in removed))
+        rest = tuple(node for node in self.nodes if node not in removed)
+        return NodeSet(rest, how=self.how if self.means_each else "list")  # `all of store - n1`
 
     def __rsub__(self, other: Any) -> NodeSet:
         return _operand(other) - self
