@@ -53,11 +53,12 @@ from planc_runtime.interfaces.external_nodes import HandsBack
 from planc_runtime.interfaces.targets import ManagesPods
 from planc_runtime.plan.scenario import bound
 from planc_runtime.plan.statements.variables import begin_case
-from planc_runtime.plan.values import patterns
+from planc_runtime.plan.values import evaluation_meter, patterns
 from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, is_judged
+lazy from planc_runtime.backend_support import interruptible_loop
 lazy from planc_runtime.engine.explain.hang_traces import describe_hangs
 lazy from planc_runtime.engine.explain.hanging_nodes import hanging_nodes
 lazy from planc_runtime.engine.startup.environment_advice import environment_advice
@@ -101,7 +102,9 @@ class Lifecycle:
 
     async def run(self, parameters: Mapping[str, Any]) -> None:
         now = asyncio.get_running_loop().time
-        with patterns.limited(partial(self.time_limit.left_for_patterns, now)):
+        remaining = partial(self.time_limit.left_for_patterns, now)
+        meter = evaluation_meter.limited(remaining, lambda: interruptible_loop.is_interrupted())
+        with patterns.limited(remaining), meter:
             await self._run(parameters)
 
     async def _run(self, parameters: Mapping[str, Any]) -> None:

@@ -143,6 +143,7 @@ def test_every_limit_is_tested() -> None:
         limits.STRETCH,
         limits.LOCAL_NODES,
         limits.PATTERN_TIME,
+        limits.EVALUATION_MEMORY,
         limits.REPLY_SIZE,
         limits.HELD_VALUES,
         limits.USE_CHAIN,

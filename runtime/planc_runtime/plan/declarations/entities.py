@@ -13,6 +13,7 @@ from planc_runtime.plan.declarations.flows import Flow, FlowCall
 from planc_runtime.plan.declarations.lifecycle_settings import Args, Dependency, Job, RestartPolicy
 from planc_runtime.plan.declarations.requests import Request
 from planc_runtime.plan.expressions.expr import Expr
+from planc_runtime.plan.expressions.type_errors import Source, source_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.actions import Action
 from planc_runtime.plan.values.nodeset import NodeSet
@@ -486,3 +487,6 @@ class StateMachine:
 def depends_on(cluster: Cluster | str, condition: str = "ready") -> Dependency:
     """Declare that a cluster starts after another one has started, is ready or has completed."""
     return Dependency(cluster if isinstance(cluster, str) else cluster.name, condition)
+
+
+source_of.register(Mock, lambda *_: Source.EXCHANGE)

@@ -23,6 +23,7 @@ from planc_runtime.plan.expressions.expr import (
     subexpressions,
     value_of,
 )
+from planc_runtime.plan.expressions.type_errors import Source, source_of
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.measures import MEASURES_BY_LABEL
@@ -104,7 +105,7 @@ class RequestsOf(Expr):
         scope.system().require_declared_load()
         name, runs, history = self.workload.name, scope.names[WORKLOADS], scope.names["history"]
         collector = scope.names[COLLECTORS].setdefault(name, RequestCollector(name))
-        return collector.requests(runs, history.operations)
+        return collector.requests(runs, history.operations, scope.origin())
 
     def describe(self) -> str:
         return f"{self.workload.name}.requests"
@@ -515,3 +516,6 @@ def period(first: Any, last: Any) -> Window:
 def edge(name: Literal["faults", "heal"]) -> Edge:
     """Return the moment at which the first fault began, or at which the last one ended."""
     return Edge(name)
+
+
+source_of.register(RequestsOf, lambda *_: Source.EXCHANGE)
