@@ -196,12 +196,13 @@ def _demands_only_errors(bound: m.ExpectMeasure) -> bool:
 
 
 def _failing_requests(parts: list[m.Part]) -> Iterator[str]:
-    """Errors that a bound demands of the whole load do not say which operation may never work."""
+    """A demand for some errors in a whole load does not say which operation may never work."""
     for part in parts:
         match part:
             case m.Expect(expectation=m.ExpectMeasure(measure=measure) as bound):
-                is_named = (measure.of or measure.workload) and not measure.operation
-                if is_named and _demanded_errors(bound):
+                demanded = _demanded_errors(bound)
+                is_named = (measure.of and demanded) or (measure.workload and demanded == "all")
+                if is_named and not measure.operation:
                     workload = measure.workload.name if measure.workload else None
                     yield requests_key(workload, measure.of)
 

@@ -5,7 +5,7 @@ Plan expressions have become plain functions.
 
 import os
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
@@ -22,10 +22,12 @@ from planc_vocabulary.operation_verbs import canonical_verb
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.clients.credentials import ServiceLogin
     from planc_runtime.clients.error_samples import ErrorSamples
+    from planc_runtime.clients.flows.flow_names import LoopValues
     from planc_runtime.clients.http.cookies import CookieJar
     from planc_runtime.clients.http.parser import HttpResponse
     from planc_runtime.clients.routing.hang_ups import HangUps
     from planc_runtime.faults.reply_cuts import ReplyCuts
+    from planc_runtime.plan.expressions.expr import NamedValue
 
 Scope = Mapping[str, Any]
 """The names that an operation's expressions can use: its parameters and the response fields."""
@@ -241,9 +243,7 @@ class CheckStep:
 class LetStep:
     text: str
     name: str
-    value: Callable[[Scope], Any]
-    cell_texts: Callable[[Scope], Any]
-    vacuous_part: Callable[[Scope], str] | None = None
+    value: Callable[[Scope], NamedValue]
 
 
 @dataclass(frozen=True, slots=True)
@@ -257,9 +257,8 @@ class WhenStep:
 class ForStep:
     text: str
     name: str | None
-    values: Callable[[Scope], Sequence[Any]]
+    values: Callable[[Scope], LoopValues]
     exit: int
-    cell_texts: Callable[[Scope], Any] = lambda names: None
     checks: tuple[int, ...] = ()
     """The positions of the `expect` steps that hold if a filter has left no value."""
 

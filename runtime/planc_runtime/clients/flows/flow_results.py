@@ -5,10 +5,13 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import LATE, REFUSED, UNANSWERED, ReplyClass
-from planc_runtime.plan.values.scope import response_name
+from planc_runtime.plan.expressions.expr import CallResult, NamedValue
+from planc_runtime.plan.expressions.type_errors import Source
 from planc_vocabulary.flow_errors import SUCCEEDED_FIELD, TIMED_OUT_FIELD, AcceptedErrors
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
+lazy from planc_runtime.clients.flows.flow_names import EmptyResult
 
 READ_ONLY = frozenset({"read", "read_all", "contains"})
 """The verbs whose requests change nothing."""
@@ -36,26 +39,21 @@ class ResultUse:
         is_excluded = self.accepts == "absence" and not self.is_read
         return error.reply_class in _ACCEPTED[self.accepts] and not is_excluded
 
-    def bind(
-        self, names: dict[str, Any], name: str, reply: Reply, latency: float, *, is_error: bool
-    ) -> None:
-        """Give a name the value of a reply, and keep the fields that later steps read."""
+    def named(self, name: str, reply: Reply, latency: float, *, is_error: bool) -> NamedValue:
+        """Return what a name holds of a reply: its value, and the fields that later steps read."""
         is_absent = self.is_read and reply.reply_class is ReplyClass.NOT_FOUND
         has_value = is_absent or not is_error
+        response = self._response(reply, latency)
         if self.is_checked:
             value = {VALUE_FIELD: reply.value} if has_value else {}
-            names[name] = {**self._response(reply, latency), **value}
-            return
-        if has_value:
-            names[name] = reply.value
-        else:
-            names.pop(name, None)
-        if self.fields or is_error:
-            names[response_name(name)] = self._response(reply, latency)
-        else:
-            names.pop(response_name(name), None)
+            return NamedValue(response | value, name, source=Source.EXCHANGE)
+        kind = EmptyResult if has_value and reply.outcome is not Outcome.OK else CallResult
+        known = reply.value if has_value else None
+        return kind(known, name, None, response, call=f"the call of `let {name}`")
 
     def _response(self, reply: Reply, latency: float) -> dict[str, Any]:
+        if not self.fields:
+            return {"outcome": reply.outcome.value, "error": reply.error}
         known = {
             **reply.call_fields,
             LATENCY_FIELD: latency,

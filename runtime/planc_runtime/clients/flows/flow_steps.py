@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import Any, NamedTuple
 
+from planc_runtime.clients.flows.flow_names import checkpoint
 from planc_runtime.clients.flows.flow_results import READ_ONLY
 from planc_runtime.clients.outcome import ACCEPTED, build_reply, class_of_unreadable
 from planc_runtime.clients.spec import (
@@ -43,9 +44,9 @@ from planc_runtime.history.operation_kinds import (
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass
-from planc_runtime.plan.values.cell_texts import CELL_TEXTS, named_arguments, texts_at
+from planc_runtime.plan.values.cell_texts import named_arguments
 from planc_runtime.plan.values.nodeset import FilteredOut
-from planc_runtime.plan.values.scope import response_name, vacuous_name
+from planc_runtime.plan.values.scope import response_name
 from planc_runtime.plan.values.value_range_checks import GrowthCheck
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.scenario_facts import VALUE_FIELD
@@ -110,7 +111,7 @@ class FlowRun:
         while (position := self.position) in positions:
             # A loop is resumed from its beginning, so the jump to its next round saves nothing.
             if checkpoints and position in checkpoints and position > previous:
-                saved[position] = dict(self.names)
+                saved[position] = checkpoint(self.names)
             if isinstance(step := self.flow.steps[position], CallStep):
                 result = yield from self._call(step)
             elif isinstance(step, PauseStep):
@@ -205,10 +206,13 @@ class FlowRun:
         self._node = reply.node
         if step.name is not None:
             latency = self.clock() - began if step.use.fields else 0.0
-            step.use.bind(self.names, step.name, reply, latency, is_error=is_error)
-            if CELL_TEXTS in self.names:
-                self._keep_texts(step.name, None)
+            self._assign(step.name, step.use.named(step.name, reply, latency, is_error=is_error))
         return self.position + 1
+
+    def _assign(self, name: str, value: Any) -> None:
+        # A flow that goes on from a checkpoint has the name's earlier response beside it.
+        self.names.pop(response_name(name), None)
+        self.names[name] = value
 
     def _keep_retry_marks(self, reply: Reply) -> None:
         if reply.extra:
@@ -232,13 +236,8 @@ class FlowRun:
                 case LetStep():
                     value = step.value(self.names)
                     if step.name in self.names:
-                        self._growth.setdefault(step.name, GrowthCheck()).check(value)
-                    if CELL_TEXTS in self.names:
-                        self._keep_texts(step.name, step.cell_texts(self.names))
-                    if step.vacuous_part and isinstance(value, bool):
-                        self.names[vacuous_name(step.name)] = step.vacuous_part(self.names)
-                    self.names[step.name] = value
-                    self.names.pop(response_name(step.name), None)
+                        self._growth.setdefault(step.name, GrowthCheck()).check(value.known)
+                    self._assign(step.name, value)
                     return following
                 case WhenStep():
                     return following if step.holds(self.names) else step.exit
@@ -260,22 +259,14 @@ class FlowRun:
         # The progress is kept under a name that no plan can write, so that a checkpoint has it.
         progress = f"loop {self.position}"
         values, index = self.names.pop(progress, None) or (step.values(self.names), 0)
-        if isinstance(values, FilteredOut):
+        if isinstance(values.items, FilteredOut):
             self._passed.update(step.checks)
-        if index == len(values):
+        if index == len(values.items):
             return step.exit
         self.names[progress] = values, index + 1
         if step.name is not None:
-            if CELL_TEXTS in self.names:
-                if index == 0:
-                    self._keep_texts(progress, step.cell_texts(self.names))
-                self._keep_texts(step.name, texts_at(self.names[CELL_TEXTS][progress], index))
-            self.names[step.name] = values[index]
+            self._assign(step.name, values.named(index))
         return self.position + 1
-
-    def _keep_texts(self, name: str, texts: Any) -> None:
-        # A checkpoint shares the earlier dictionary.
-        self.names[CELL_TEXTS] = {**self.names[CELL_TEXTS], name: texts}
 
     def _time_of_loop(self, duration: Seconds) -> tuple[float, float]:
         if self.position not in self._loop_times:
@@ -285,7 +276,7 @@ class FlowRun:
 
     def _next_round(self, step: UntilStep) -> int | Reply:
         deadline, seconds = self._time_of_loop(step.within)
-        if step.holds(self.names):
+        if _holds_yet(step.holds, self.names):
             del self._loop_times[self.position]
             return step.exit
         if self.clock() < deadline:
@@ -347,15 +338,23 @@ def _poll(
         if is_heeded or step.use.goes_on_after(reply):
             visible = {VALUE_FIELD: reply.value, **reply.fields, **names}
             if step.name is not None:
-                step.use.bind(visible, step.name, reply, clock() - sent, is_error=not is_heeded)
-            try:
-                if poll.until(visible):
-                    return reply, True, changed
-            except _UNREADABLE:
-                pass  # A pending result often lacks the fields of a finished one.
+                latency = clock() - sent
+                visible[step.name] = step.use.named(
+                    step.name, reply, latency, is_error=not is_heeded
+                )
+                visible.pop(response_name(step.name), None)
+            if _holds_yet(poll.until, visible):
+                return reply, True, changed
         if (left := deadline - clock()) <= 0:
             return reply, False, changed
         yield min(every, left)
+
+
+def _holds_yet(condition: Callable[[Scope], bool], names: Scope) -> bool:
+    try:
+        return condition(names)
+    except _UNREADABLE:
+        return False  # A pending result often lacks the fields of a finished one.
 
 
 def _gave_up(

@@ -159,7 +159,7 @@ def _unseen(look: Look, wanted: str) -> Verdict:
 
 
 def _mistyped(look: Look, wanted: str) -> Verdict:
-    """The types may be wrong in the plan or in the system."""
+    """The plan has chosen the wrong type. One that the system has sent fails the check instead."""
     first, *rest = look.evidence
     return Verdict(Result.INCONCLUSIVE, first, wanted, rest, examples=look.examples)
 

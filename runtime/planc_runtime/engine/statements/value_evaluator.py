@@ -10,7 +10,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.statements.starting_nodes import StartingNodes
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
-from planc_runtime.interfaces.exchange import Quote, RequestFailed
+from planc_runtime.interfaces.exchange import RequestFailed
 from planc_runtime.plan.expressions.expr import (
     ErrorExpr,
     Expr,
@@ -25,7 +25,7 @@ from planc_runtime.plan.expressions.expr import (
     value_of,
 )
 from planc_runtime.plan.expressions.node_targets import AnyOf, InRole, NodeGroup, OneNode
-from planc_runtime.plan.expressions.type_errors import Source, origin_of, source_of
+from planc_runtime.plan.expressions.type_errors import Source, source_of
 from planc_runtime.plan.expressions.written_cells import with_texts
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.variables import Argument, Variable
@@ -34,12 +34,8 @@ from planc_runtime.plan.values.evaluation_errors import Missing, Undecided, Wron
 from planc_runtime.plan.values.nodeset import NodeSet, NodeView
 from planc_runtime.plan.values.scope import Scope
 lazy from planc_runtime.plan.expressions.call_results import quotes_in
-lazy from planc_runtime.plan.expressions.empty_lists import (
-    QuantifiedValue,
-    has_quantifier,
-    vacuous_part,
-)
 lazy from planc_runtime.plan.expressions.loop_items import loop_items
+lazy from planc_runtime.plan.expressions.named_values import with_origin
 
 
 @dataclass(slots=True)
@@ -136,7 +132,7 @@ class ValueEvaluator:
         if isinstance(found, NodeSet):
             apart = value_of(value, replace(scope, taken=_nodes_among(earlier, scope)))
             found = apart if len(apart) == len(found) else found
-        return _with_origin(found, name, value, scope, quotes_in(value, scope))
+        return with_origin(found, name, value, scope, quotes_in(value, scope))
 
     def scope(self, rng: Random | None = None) -> Scope:
         """Return a scope in which a comparison that can never be true is an error."""
@@ -152,21 +148,11 @@ class ValueEvaluator:
 def _named(name: str, value: Any, scope: Scope) -> NamedValue:
     quotes = quotes_in(value, scope)
     try:
-        return _with_origin(held_of(value, scope), name, value, scope, quotes)
+        return with_origin(held_of(value, scope), name, value, scope, quotes)
     except WrongItems, WrongType, Undecided:
         raise
     except Missing as missing:
         raise RequestFailed(f"{describe(value)} has no value: {missing}", *quotes) from None
-
-
-def _with_origin(
-    found: Any, name: str, value: Any, scope: Scope, quotes: tuple[Quote, ...]
-) -> NamedValue:
-    """Name the value of an expression, and keep what a later check must know about it."""
-    if isinstance(found, bool) and has_quantifier(value):
-        return QuantifiedValue(found, name, quotes=quotes, vacuous_part=vacuous_part(value, scope))
-    written = with_texts(found, cell_texts_of(value, scope))
-    return NamedValue(written, name, quotes=quotes, **origin_of(value, found, scope))
 
 
 def _with_source(items: Sequence[Any], source: Source) -> list[Any]:

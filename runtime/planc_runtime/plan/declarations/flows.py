@@ -4,14 +4,16 @@ Blocks are flattened into one sequence with jumps, so that a position and the va
 are all that is needed to resume a flow.
 """
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from planc_runtime.plan.expressions.expr import Var, subexpressions
+from planc_runtime.plan.expressions.expr import Expr, Field, Var, subexpressions
+from planc_runtime.plan.functions.builtin_functions import SortedBy
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
 from planc_vocabulary.flow_errors import AcceptedErrors
 from planc_vocabulary.scenario_facts import VALUE_FIELD
+lazy from planc_runtime.plan.expressions.comprehensions import Item
 
 POLL_INTERVAL = 0.1
 
@@ -134,6 +136,42 @@ class Flow:
             for each in self.steps
         )
 
+    def expressions(self) -> Iterator[Any]:
+        """Yield the values and the conditions of its steps, and the arguments of its calls."""
+        for step in self.steps:
+            match step:
+                case FlowCall():
+                    yield from (*step.arguments, step.until)
+                case FlowExpect():
+                    yield step.condition
+                case FlowLet() | FlowHead():
+                    yield step.value
+
+    def fields_read_of(self, call: FlowCall) -> set[str]:
+        """Return the fields that it may read of a call's result, also in a list or a later name."""
+        if call.name is None or call.is_checked:
+            return set()
+        parts = (part for each in self.expressions() for part in subexpressions(each))
+        found = set[str]()
+        for part in parts:
+            match part:
+                case Field(owner=owner, key=str(name)) | SortedBy(records=owner, by=name):
+                    if self._may_hold(owner, call.name):
+                        found.add(name)
+        return found
+
+    def _may_hold(self, owner: Any, name: str) -> bool:
+        if isinstance(owner, Var) and owner.name == name:
+            return True
+        # Any name of a comprehension may stand for a response that some list holds.
+        is_item = any(isinstance(each, Item) for each in subexpressions(owner))
+        kept = [each for each in self.expressions() if is_item and _keeps(each, name)]
+        lets = (e for e in self.steps if isinstance(e, FlowLet | FlowFor) and _keeps(e.value, name))
+        holders = {each.name for each in lets}
+        return (
+            bool(kept) or _keeps(owner, name) or not holders.isdisjoint(self._names_behind([owner]))
+        )
+
     def heads_around(self, position: int) -> list[int]:
         """Return the positions of the heads of the blocks around a step, the outermost first."""
         ends = (each for each in self.steps[position:] if isinstance(each, FlowEnd))
@@ -187,6 +225,15 @@ class Flow:
             used |= names
             pending += [each.value for each in computed if each.name in names]
         return used
+
+
+def _keeps(value: Any, name: str) -> bool:
+    """Return whether a value uses a name as a whole, and not only for its fields."""
+    if isinstance(value, Var):
+        return value.name == name
+    if isinstance(value, Field) and isinstance(value.owner, Var):
+        return False
+    return isinstance(value, Expr) and any(_keeps(each, name) for each in value.parts())
 
 
 def flow(*steps: FlowStatement) -> Flow:

@@ -27,6 +27,7 @@ from planc_runtime.plan.expressions.compound_expr import (
 from planc_runtime.plan.expressions.expr import (
     BINARY,
     Binary,
+    CallResult,
     Expr,
     Field,
     NamedValue,
@@ -121,7 +122,7 @@ class ExprCompiler:
         def get(names: Names) -> Any:
             value = names[place]
             if type(value) is not str and isinstance(value, Expr):
-                raise TypeError
+                return _plain(value)
             return value
 
         return get
@@ -162,7 +163,9 @@ class ExprCompiler:
         def get(names: Names) -> Any:
             value = names[place]
             if type(value) is not dict and type(value) is not Headers:
-                raise TypeError
+                value = _plain(value)
+                if type(value) is not dict:
+                    raise TypeError
             return value[key]
 
         return get
@@ -201,6 +204,15 @@ class ExprCompiler:
             expr.function,
         )
         return lambda names: function(*[argument(names) for argument in arguments])
+
+
+def _plain(named: Any) -> Any:
+    """Return the value of a flow's name, unless only the tree can tell it."""
+    if type(named) not in (NamedValue, CallResult):
+        raise TypeError
+    if named.known is None or isinstance(named.known, Expr):
+        raise TypeError
+    return named.known
 
 
 def _single_leaf_encoder(first: str, leaf: Function, after: str) -> Callable[[Names], bytes]:

@@ -14,7 +14,7 @@ from planc_runtime.plan.expressions.expr import Binary, NamedValue, Var, subexpr
 from planc_runtime.plan.expressions.truth import QUANTIFIERS, is_true
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.nodeset import FilteredOut
-from planc_runtime.plan.values.scope import Scope, vacuous_name
+from planc_runtime.plan.values.scope import Scope
 lazy from planc_runtime.plan.expressions.comprehensions import ForEachItem
 
 
@@ -63,7 +63,7 @@ def _vacuous_part(condition: Any, scope: Scope) -> str:
         case QuantifiedValue():
             return condition.vacuous_part
         case Var(name=name):
-            return str(scope.names.get(vacuous_name(name), ""))
+            return vacuous_part(scope.names.get(name), scope)
         case Negate(inner=inner) | NamedValue(known=inner):
             return vacuous_part(inner, scope)
         case Both():

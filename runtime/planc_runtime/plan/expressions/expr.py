@@ -756,6 +756,11 @@ def _source_of_name(part: NamedValue, scope: Scope) -> Source:
 
 @source_of.register(Var)
 def _source_of_variable(part: Var, scope: Scope) -> Source:
+    # The names of a flow hold values with their origins, as those of a scenario do.
+    if isinstance(named := scope.names.get(part.name), Expr):
+        return source_of(named, scope)
+    if part.response(scope):
+        return Source.RESULT
     return Source.SYSTEM if part.name in BODIES else Source.PLAN
 
 

@@ -18,13 +18,8 @@ RECENT_INDEXES: dict[Any, Any] = {}
 """The indexes of the long lists that the running scenario has searched last. See `list_index`."""
 
 
-def vacuous_name(name: str) -> str:
-    """Return the hidden name of the `all` or `any` without items on which a flow's name rests."""
-    return f"vacuous part of {name}"
-
-
 def response_name(name: str) -> str:
-    """Return the name under which a flow holds the response behind `let NAME = call`."""
+    """Return the name under which a poll or a checkpoint has the response of a `let`."""
     return f"response of {name}"
 
 
