@@ -16,7 +16,7 @@ from typing import ClassVar
 
 from planc_host.system_calls import locks
 from planc_runtime.errors import CannotRun
-from planc_runtime.session.lanes import leave_lane
+lazy from planc_runtime.session.lanes import leave_lane
 
 _HAS_HOST, _EVICTED, _ACCOMPANIED = "has-host", "evicted", "accompanied"
 _CAUSE, _VIOLATED, _INTERRUPTIBLE = "cause", "violated", "interruptible"

@@ -3,10 +3,10 @@
 from collections.abc import Mapping
 from typing import Any
 
-from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.limits import REPLY_SIZE
+lazy from planc_runtime.clients.status_classes import class_of_status
 
 
 class NotSent(Exception):

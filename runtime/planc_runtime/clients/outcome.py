@@ -9,7 +9,6 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from planc_runtime.clients.spec import ClientSpec, OperationSpec, Scope
-from planc_runtime.clients.status_classes import class_of_declared_failure, class_of_status
 from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -21,6 +20,7 @@ from planc_runtime.plan.values.evaluation_errors import (
     NoColumn,
 )
 from planc_vocabulary.operation_verbs import VERBS
+lazy from planc_runtime.clients.status_classes import class_of_declared_failure, class_of_status
 
 ACCEPTED, NOT_MODIFIED = 202, 304
 REPEATS = frozenset({307, 308})

@@ -12,7 +12,6 @@ from planc_runtime.faults.armed_faults import ArmedFaults
 from planc_runtime.faults.fault_division import Divide
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.interfaces import Deadline, FaultTopology
-from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.faults.uninterruptible import uninterruptible as uninterruptible
 from planc_runtime.history.verdict import FaultWindow
 from planc_runtime.interfaces.backend import FaultHandle
@@ -21,7 +20,6 @@ from planc_runtime.interfaces.fault_evidence import (
     InjectionStatus,
     sum_effects,
 )
-from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.plan.statements.actions import Fault
@@ -36,6 +34,8 @@ from planc_vocabulary.faults import (
     STARTING_FAULTS,
     VERSION_CHANGES,
 )
+lazy from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
+lazy from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 
 _KIND_KEY = "trouble"
 """The stored key for the kind of a fault in its events."""

@@ -8,11 +8,11 @@ from planc_runtime.backend_support.fault_handles import PendingHandle
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.interfaces import FaultTopology
 from planc_runtime.faults.link_faults import impair
-from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.plan.statements.actions import Fault
 from planc_vocabulary.faults import FAULTS
+lazy from planc_runtime.faults.link_faults_for_new_clients import ExtendableHandle
 
 Nodes = Sequence[FaultTarget]
 Handles = Sequence[FaultHandle]

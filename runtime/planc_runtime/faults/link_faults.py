@@ -14,7 +14,6 @@ from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.faults.capability_checks import require
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.interfaces import FaultTopology
-from planc_runtime.faults.link_faults_for_new_clients import Cut, ExtendableHandle
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle, HasLinks, HasPortFaults
 from planc_runtime.interfaces.external_nodes import SharesClientAddress
@@ -28,6 +27,7 @@ from planc_runtime.interfaces.fault_rules import LinkRule, LinkSet, Pairs
 from planc_runtime.plan.statements.actions import Fault
 from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.port_selection import port_number
+lazy from planc_runtime.faults.link_faults_for_new_clients import Cut, ExtendableHandle
 
 CUT = LinkRule(cut=True)
 _ANY_CLIENT = "a client"

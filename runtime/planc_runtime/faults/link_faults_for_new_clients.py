@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, combine_evidence
 from planc_runtime.interfaces.fault_rules import LinkSet, Pairs
-from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
+lazy from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 
 LinksTo = Callable[[Collection[str]], Pairs]
 """A function that returns the links of a fault that end at some client hosts."""

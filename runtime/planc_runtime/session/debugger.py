@@ -15,8 +15,8 @@ from typing import Any, TextIO
 
 from planc_host.forked_call import in_parent
 from planc_host.system_calls.processes import is_in_foreground
-from planc_runtime.session.lanes import leave_lane
 from planc_runtime.session.request import TERMINAL_VARIABLE
+lazy from planc_runtime.session.lanes import leave_lane
 
 _HANDOVER_TIMEOUT = 10.0
 """Seconds to wait for the terminal."""

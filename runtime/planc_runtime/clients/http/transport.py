@@ -42,7 +42,6 @@ from planc_runtime.clients.spec import (
     Scope,
     SlowPathRequired,
 )
-from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.clients.tcp.connection import ConnectionPool, TcpConnection, host_port
 from planc_runtime.history.http_not_found import READING_VERBS, can_be_absent
 from planc_runtime.interfaces.client import Reply
@@ -52,6 +51,7 @@ from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.scope import COOKIE_JAR
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import VERBS
+lazy from planc_runtime.clients.status_classes import class_of_status
 
 CONNECT_SHARE = 0.5
 """Share of an operation's timeout that one connect may use. The rest is left for other nodes."""

@@ -11,9 +11,9 @@ from planc_runtime.clients.http.parser import CutResponse, HttpResponse, Respons
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.clients.tcp.epoll_transport import SocketTransport, StreamProtocol, connect
 from planc_runtime.clients.tls.config import TlsConfig
-from planc_runtime.clients.tls.encrypted_transport import connect_tls
 from planc_runtime.clients.tls.errors import UncleanClose
 from planc_runtime.faults.reply_cuts import ReplyCuts, WasCut
+lazy from planc_runtime.clients.tls.encrypted_transport import connect_tls
 
 ResultCallback = Callable[[Any], None]
 """Receives the parsed response, NoResponse if the connection was lost, or TimeoutError."""

@@ -12,7 +12,6 @@ from planc_runtime.history import History
 from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import PROBE_KEY
 from planc_runtime.history.verdict import Result, Verdict
-from planc_vocabulary.excuses import CATCH_UP
 from planc_vocabulary.result_kinds import LOST, ResultKind
 lazy from planc_runtime.checkers.catch_up_time import (
     OVERDUE,
@@ -20,6 +19,7 @@ lazy from planc_runtime.checkers.catch_up_time import (
     probe_times,
     seconds_to_catch_up,
 )
+lazy from planc_vocabulary.excuses import CATCH_UP
 
 
 def keys_behind(verdict: Verdict, history: History) -> set[Hashable]:

@@ -9,8 +9,8 @@ from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history, normalize_operation
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Result, Verdict
-from planc_vocabulary.excuses import SESSION_EXPIRY
 lazy from planc_runtime.checkers.session_leases import count_takeovers, session_lifetimes
+lazy from planc_vocabulary.excuses import SESSION_EXPIRY
 
 _VERBS = frozenset({"acquire", "renew", "release"})
 _HINT = (

@@ -15,8 +15,8 @@ from planc_runtime.clients.http.parser import ResponseParser
 from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.clients.tcp.connection import TcpConnection, host_port, resolve_future
 from planc_runtime.clients.tls.config import TlsConfig
-from planc_runtime.clients.tls.encrypted_transport import connect_tls
 from planc_runtime.clients.tls.errors import ClosedAfterHandshake, UncleanClose, failure_text
+lazy from planc_runtime.clients.tls.encrypted_transport import connect_tls
 
 
 class ProbeFailed(Exception):

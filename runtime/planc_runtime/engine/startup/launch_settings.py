@@ -41,7 +41,6 @@ from planc_runtime.plan.declarations.entities import Cluster, PlantedBug, Servic
 from planc_runtime.plan.declarations.lifecycle_settings import Args
 from planc_runtime.plan.expressions.expr import value_of
 from planc_runtime.plan.values.scope import Scope
-from planc_runtime.session.lanes import leave_lane
 lazy from planc_runtime.clients.credentials import credential_variables
 lazy from planc_runtime.engine.builds.build_commands import provide_builds, require_own_build
 lazy from planc_runtime.engine.secrets.env_file_reader import variables_from_files
@@ -49,6 +48,7 @@ lazy from planc_runtime.engine.startup.container_rendering import render_contain
 lazy from planc_runtime.engine.startup.copied_file_reader import copies_of
 lazy from planc_runtime.engine.startup.run_as_user import as_user
 lazy from planc_runtime.engine.startup.sandbox_settings import sandbox_of
+lazy from planc_runtime.session.lanes import leave_lane
 
 
 @dataclass(frozen=True, slots=True)

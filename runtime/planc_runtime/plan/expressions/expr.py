@@ -45,7 +45,6 @@ from planc_runtime.plan.values.evaluation_errors import (
     NodeDown,
     NotObserved,
 )
-from planc_runtime.plan.values.instants import Instant, with_instants
 from planc_runtime.plan.values.nodeset import Each, NodeSet, TestedName, field_of
 from planc_runtime.plan.values.responses import Holding, NoValue, Response, holding, opened
 from planc_runtime.plan.values.scope import Scope, response_name
@@ -55,6 +54,7 @@ from planc_runtime.plan.values.value_sets import ValueSet
 from planc_vocabulary import decimals
 from planc_vocabulary.limits import CONSTANT_SIZE, DIGITS, VALUE_SIZE
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
+lazy from planc_runtime.plan.values.instants import Instant, with_instants
 
 
 class Binding(IntEnum):
