@@ -25,6 +25,7 @@ _PUBLISHING = Case(
     defect=Defect("503", "publish", since="restart"),
     faults=("at 1s crash n2 for 500ms",),
 )
+_FORGETS_KEYS = Case(behaviour="loses_data", clients=12, keys=2000, faults=_CRASH_N1, seed=660)
 _ONE_COUNTER = Defect("resets", "increment", key=0, since="restart")
 _ONE_KEY = Defect("500", "read", key=0, since="restart")
 _QUEUE = Case(systems.QUEUE, defect=Defect("500", "enqueue", since="restart"), faults=_CRASH_N1)
@@ -113,6 +114,12 @@ FORMER = (
         ),
         faults=(),
         before=("crash n1 for 500ms",),
+    ),
+    _pair(
+        "blind-check",
+        "only-a-reader-spans-the-restart",
+        _FORGETS_KEYS.checking("expect history is read-your-writes"),
+        after=("expect history is read-your-writes outside faults",),
     ),
     _pair(
         "moved-defect",

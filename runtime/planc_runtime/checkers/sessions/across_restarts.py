@@ -40,7 +40,7 @@ def untested_restarts(prop: str, history: History, restarts: Sequence[Fault]) ->
     threats = [fault for fault in restarts if evidence.threatens(fault)]
     if prop in SESSION_PROPERTIES:
         sessions = Sessions(history)
-        spans = list(_spans_of_readers(sessions))
+        spans = list(_spans_of_readers(prop, sessions))
         tested = (f for f in threats if _is_within(f, spans) or _kept_data(f, sessions))
     else:
         spans = _spans_of_senders(history)
@@ -53,11 +53,16 @@ def _is_within(fault: Fault, spans: Sequence[tuple[float, float]]) -> bool:
     return any(first <= fault.start <= last for first, last in spans)
 
 
-def _spans_of_readers(sessions: Sessions) -> Iterator[tuple[float, float]]:
-    """Yield when a session first knew a version of a key, and when it last read that key."""
+def _spans_of_readers(prop: str, sessions: Sessions) -> Iterator[tuple[float, float]]:
+    """Yield when a session first knew a version of a key, and when it last read that key.
+
+    Only knowledge that the property protects counts: a lost read breaks no `read-your-writes`.
+    """
     for session in sessions.by_process.values():
         for key, reads in session.reads.items():
-            accesses = (*reads.accesses, *session.writes[key].accesses)
+            read = () if prop == "read-your-writes" else reads.accesses
+            written = () if prop == "monotonic-reads" else session.writes[key].accesses
+            accesses = (*read, *written)
             known = (completion(e.operation)[0] for e in accesses if e.version is not None)
             yield min(known, default=inf), reads.accesses[-1].operation.invoked
 

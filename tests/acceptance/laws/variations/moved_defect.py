@@ -17,6 +17,11 @@ def _of_three_nodes(case: Case) -> Case:
     return case if len(case.nodes) == 3 else replace(case, gateways=3)
 
 
+def _until_each_key_is_asked(case: Case) -> Case:
+    """The clients need time to return to a restarted node, and to ask it for each key."""
+    return replace(case, seconds=8) if case.faults else case
+
+
 def node(rng: Random) -> Cases:
     case = _of_three_nodes(_during_the_load(rng))
     if case.problem == "errors":
@@ -50,6 +55,7 @@ def key(rng: Random) -> Cases:
     draw = rng.choice((_during_the_load, problems.lasting_errors))
     while not (case := draw(rng)).system.keyed:
         continue
+    case = _until_each_key_is_asked(case)
     return case.with_defect(key=0), case.with_defect(key=case.system.keys - 1)
 
 
@@ -57,8 +63,8 @@ def key_at_one_node(rng: Random) -> Cases:
     """One key fails for good at a restarted node, which is alone or has two healthy peers."""
     while not (case := problems.lasting_errors(rng)).system.keyed or case.system.nodes > 1:
         continue
-    # The clients need time to return to that node, and to ask it for that key.
-    case = replace(case, seconds=6, faults=("at 2s crash n1 for 500ms",)).with_defect(key=0)
+    case = replace(case, faults=("at 2s crash n1 for 500ms",)).with_defect(key=0)
+    case = _until_each_key_is_asked(case)
     return replace(case, gateways=1), replace(case, gateways=3)
 
 
