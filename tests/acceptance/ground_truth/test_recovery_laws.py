@@ -210,7 +210,13 @@ ELSEWHERE = {
         "breaks=all", {"timeline": f'{RESTART}\n at 1200ms truncate "journal" of other.n1'}
     ),
     "failed syncs": ("breaks=all", {"timeline": "at 1s fail fsync of other.n1 for 2s"}),
-    "a full disk": ("breaks=write", {"timeline": "at 1s fill disk of other.n1 for 2s"}),
+    "a full disk": (
+        "breaks=write",
+        {
+            "timeline": "at 1s fill disk of other.n1 for 2s",
+            "after": 'allow outage of write on bystanders "it stays read-only"',
+        },
+    ),
     "an exit": ("", {"timeline": "at 3s call side.quit() on other.n1"}),
     "a trigger that never fires": (
         "", {"timeline": 'at 1s crash other.n1 before it writes "nothing" for 100ms'}

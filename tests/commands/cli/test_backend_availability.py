@@ -197,7 +197,7 @@ def test_scenarios_may_name_a_plugin_backend(planc: Planc, project: Path) -> Non
 
     assert planc("check").status == 0
     assert planc("check", "--on", "moon").status == 0
-    done = planc("run", "--on", "sim", "--no-coverage")
+    done = planc("run", "plans/small.plan", "--on", "sim", "--no-coverage")
     assert done.status == 0, done.out
     assert "skipped small.plan" in done.out
 
