@@ -76,7 +76,7 @@ def test_the_tools_accept_and_describe_it(project: Path, planc: Planc) -> None:
         (BLOCK, f"over 5s {{\n{BLOCK}}}\n", "not allowed inside `over`"),
         (BLOCK, "explore together {\n}\n", "no call to explore"),
         (BLOCK, f"{BLOCK}call shop.show(jar)\n", "`jar`"),
-        ('"top") on app', '"top") on n1, n2', "must go to one node"),
+        ('"top") on app', '"top") on all of [n1, n2]', "must go to one node"),
         ('"top") on app', '"top") on each of app', "must go to one node"),
         ("ticket 12", "", "needs a reason"),
         ("expect job", "expect jobs", "only a job can be expected"),

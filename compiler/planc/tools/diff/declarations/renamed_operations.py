@@ -12,9 +12,10 @@ from planc.analysis.names.operation_meaning import meaning_of
 from planc.tools.diff.declarations.entity_matching import Matches
 from planc.tools.diff.normalization.canonical_form import Canonicalizer, Form
 from planc.tools.diff.revisions.revision_snapshot import Revision, Snapshot
+from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.operation_verbs import VERBS
 
-_OF_VERBS = ("staleness", "delivery latency")
+_OF_VERBS = {name for name, e in MEASURES.items() if e.needs_shared_history and not e.of_outages}
 """The measures that relate reads to writes."""
 
 
