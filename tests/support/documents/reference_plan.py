@@ -46,6 +46,7 @@ machine vm on hall {
 }
 """
 LED = "wait until count(leaders(store)) == 1 within 5s\nwait 500ms\n"
+WRITTEN = 'call kv.write("a", 1) on leader(store)\n'
 LOADED = """let reply = http GET "{url(n1, http)}/status"
 mark "a"
 run registers for 2s {
@@ -94,5 +95,9 @@ def reference_plan() -> str:
 def _scenario(page: str, entry: ReferenceEntry) -> str:
     lines = [line for line in entry.example if line not in LEFT_OUT]
     before = LED + (LOADED if page == "expectations" or entry.title == "xfail" else "")
-    body = textwrap.indent(before + "\n".join(lines), "  ")
+    if entry.title == "calls with until":
+        before += WRITTEN
+    # The examples of targets are alternatives, and each needs a whole cluster.
+    between = f"\nheal\n{LED}" if entry.title == "targets" else "\n"
+    body = textwrap.indent(before + between.join(lines), "  ")
     return f'scenario "{entry.title}" {{\n{body}\n}}\n'
