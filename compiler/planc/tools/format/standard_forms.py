@@ -26,7 +26,8 @@ def with_standard_forms(
             match node:
                 case n.Expect():
                     _add_expect(edits, node)
-                case n.ExpectMeasure(window=n.Window() as window):
+                # Behind an expression, the window would cover only its last measure.
+                case n.ExpectMeasure(measure=n.Measure(), window=n.Window() as window):
                     if not any(node.span.start < e.span.start < node.span.end for e in comments):
                         _move_window(edits, node, window)
                 case n.ClientCall(client=client) if isinstance(item, n.Client):

@@ -50,7 +50,7 @@ class UntestedOperations:
     def _record(self, outage: Outage, healed: float) -> None:
         suspect, now = outage.suspect, self.errors.probes.retries.now()
         # The clumps of a stress run may use up what the declared load does not.
-        self.errors.recorder.notes.is_partial = True
+        self.errors.recorder.notes.is_partial |= not outage.is_breakdown
         seen = Unserved(
             messages.still_failing(outage, now - healed, healed),
             messages.how_to_allow(suspect.workload.name, [suspect.operation]),

@@ -218,5 +218,5 @@ def test_values_of_unlike_types_are_neither_equal_nor_different(play: Play, symb
             run.always(planc.node(store, "n1")["status"]["role"] {symbol} 3)
         """
     )
-    assert [each.result.value for each in summary.expectations] == ["inconclusive"] * 2
-    assert "compares a number, 1, with a string" in summary.expectations[0].measured
+    assert [each.result.value for each in summary.expectations] == ["failed"] * 2
+    assert "compares a number, 1, with a string" in str(summary.expectations[0])
