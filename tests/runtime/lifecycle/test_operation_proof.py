@@ -54,6 +54,14 @@ def test_one_broken_operation_keeps_a_run_from_passing(
     assert advice in text
 
 
+def test_a_wrong_field_is_not_blamed_on_a_fault_in_the_declared_run(project: Project) -> None:
+    declarations = system(READ.replace("json.value", "json.val"), WRITE)
+
+    summary = project.run(declarations, f"stress off; {PAUSE}; expect ready(store)")
+
+    assert summary.verdict == "inconclusive", summary.because
+
+
 @pytest.mark.parametrize(
     ("declarations", "check"),
     [

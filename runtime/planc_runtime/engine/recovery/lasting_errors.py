@@ -239,6 +239,9 @@ class LastingErrors:
         history, client = self.oplog.history, ending.workload.client
         late = (answer_to(client, o) for o in history if o.invoked >= ending.recent)
         keys = damaged_keys(history, ending) if Answer.ERROR in late else []
+        # No fault is to blame for a key if the read has failed for all keys from the start.
+        broken = {each.operation for each in operations if ending.has_always_failed(each)}
+        keys = [each for each in keys if each.operation not in broken]
         if keys and not self._is_excused(keys[0], ending, others_work=works):
             yield from keys
         yield from self._unwritable(proven, ending, others_work=works)
@@ -344,9 +347,8 @@ class LastingErrors:
         self, suspect: Suspect, ending: LoadEnding, *, others_work: bool
     ) -> SuspectOperation:
         client, name = suspect.workload.client, suspect.operation
-        may_work = suspect.is_of_key or suspect.has_worked or ending.is_untried(suspect)
         return SuspectOperation(
-            has_always_failed=not may_work,
+            has_always_failed=ending.has_always_failed(suspect),
             finds_nothing=ending.finds_nothing(suspect),
             deposed=self.deposed(ending),
             others_work=others_work,

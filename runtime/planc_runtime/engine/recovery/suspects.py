@@ -392,6 +392,18 @@ class LoadEnding:
         is_known = suspect.is_of_key or suspect.has_worked or self.before_faults(suspect.requests)
         return suspect.is_unproven or not is_known
 
+    def has_always_failed(self, suspect: Suspect) -> bool:
+        """Return whether an operation failed before the faults, and has never worked.
+
+        Its 404s do not show that it works if it failed last, as a read with a wrong field does.
+        """
+        if suspect.is_of_key or self.is_untried(suspect):
+            return False
+        served = [each for each in suspect.requests if is_served(self.workload, each)]
+        if any(each.reply_class is not ReplyClass.NOT_FOUND for each in served):
+            return False
+        return not served or self._answers_before(suspect.requests)[-1:] == [Answer.ERROR]
+
     def finds_nothing(self, suspect: Suspect) -> bool:
         """Return whether an operation has come to end in 404s that absent data may explain."""
         last = suspect.requests[-MOST:]
