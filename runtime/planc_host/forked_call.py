@@ -93,8 +93,10 @@ def call_in_fork[T](work: Callable[[], T], *, callbacks: Sequence[Callable[..., 
     theirs = _Channel(from_parent, to_parent, callbacks)
     forks: list[int] = []
     try:
-        with _passing_on_interrupts(forks):
+        with _passing_on_interrupts(forks) as missed:
             _fork(forks, lambda: _work_in_fork(work, ours, theirs))
+            if missed:
+                os.kill(forks[0], INTERRUPT)
             theirs.close()
             ending = _serve(ours)
             status = os.waitpid(forks[0], 0)[1]
@@ -209,15 +211,21 @@ def _portable(error: BaseException) -> object:
 
 
 @contextmanager
-def _passing_on_interrupts(forks: Sequence[int]) -> Iterator[None]:
-    """Keep the exceptions of signal handlers until the block ends, and interrupt the fork."""
+def _passing_on_interrupts(forks: Sequence[int]) -> Iterator[list[int]]:
+    """Keep the exceptions of signal handlers until the block ends, and interrupt the fork.
+
+    Yield the signals that raised before the fork was known, as when another thread took them.
+    """
     raised: list[BaseException] = []
+    missed: list[int] = []
 
     def handle(number: int, frame: FrameType | None) -> None:
         try:
             handlers[number](number, frame)
         except BaseException as error:
             raised.append(error)
+            if not forks:
+                missed.append(number)
         if raised or is_stop_held():
             for each in forks:
                 os.kill(each, INTERRUPT)
@@ -228,7 +236,7 @@ def _passing_on_interrupts(forks: Sequence[int]) -> Iterator[None]:
     for number in handlers:
         signal.signal(number, handle)
     try:
-        yield
+        yield missed
     finally:
         for number, handler in handlers.items():
             signal.signal(number, handler)

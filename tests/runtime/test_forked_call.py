@@ -84,7 +84,9 @@ def test_a_signal_that_another_thread_takes_interrupts_the_fork():
 
     def work():
         os.write(writing, b".")
-        threading.Event().wait()
+        # A signal that comes just before a wait does not end it.
+        while not threading.Event().wait(0.1):
+            pass
 
     before = signal.signal(signal.SIGINT, signal.default_int_handler)
     thread = threading.Thread(target=take_signal)
