@@ -3,6 +3,7 @@
 import functools
 import os
 import sys
+import threading
 import time
 from contextlib import suppress
 lazy import resource
@@ -36,6 +37,14 @@ def idle_cpus() -> int:
             count = min(count, quota // period)
         return max(1, count)
     return 1
+
+
+def is_working(thread: threading.Thread) -> bool:
+    """Return whether a thread of this process is known to compute, or to wait for a disk."""
+    try:
+        return stat_fields(f"self/task/{thread.native_id}")[0] in "RD"
+    except OSError:
+        return False
 
 
 def stat_fields(entry: int | str) -> list[str]:

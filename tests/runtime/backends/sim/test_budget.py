@@ -2,6 +2,7 @@
 
 import asyncio
 import math
+import sys
 import textwrap
 from typing import Any
 
@@ -119,6 +120,28 @@ def test_a_callback_that_blocks_without_cpu_time_is_inconclusive(
 
     with pytest.raises(Stalled, match=r"'n1' has blocked for .*signal.pause"):
         stage.run(scenario)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux reports a thread's state")
+def test_the_watchdog_fails_no_system_call_that_is_at_work(
+    stage: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(watchdog, "CHECK_INTERVAL", 0.001)
+    monkeypatch.setattr(watchdog, "_IDLE_CHECKS", 1)
+    # The kernel fills the buffer only in part if a signal arrives.
+    lines = """import ctypes
+buffer = ctypes.create_string_buffer(1 << 24)
+fill = ctypes.CDLL(None).getrandom
+print([fill(buffer, len(buffer), 0) for _ in range(3)])
+await asyncio.Event().wait()
+"""
+
+    async def scenario() -> None:
+        await stage.start("n1", program(lines))
+        await asyncio.sleep(1)
+
+    stage.run(scenario)
+    assert stage.log("n1").strip() == str([1 << 24] * 3)
 
 
 def test_a_long_run_may_use_many_times_the_budget(stage: Any) -> None:

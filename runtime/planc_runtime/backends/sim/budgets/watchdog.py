@@ -6,6 +6,7 @@ to the run's budget. If the budget is exceeded or no event runs, a signal makes 
 inspect the running callback.
 """
 
+import _thread
 import ctypes
 import signal
 import sys
@@ -19,7 +20,7 @@ from types import CodeType, FrameType
 from typing import Any
 
 from planc_host.system_calls.processes import spare_signal
-from planc_host.system_calls.resources import resident_mebibytes
+from planc_host.system_calls.resources import is_working, resident_mebibytes
 from planc_runtime.backends.sim.budgets.budget_meter import COMPUTATION_SHARE
 from planc_runtime.backends.sim.halt_errors import ProcessGone, Stalled, busy_line
 from planc_runtime.backends.sim.networking.native_sockets import real_sockets, refusal
@@ -54,6 +55,8 @@ class Watchdog:
         """Halts every attempt to cancel the scenario, until the backend abandons it."""
         self._main = threading.get_ident()
         self._signal = spare_signal()
+        self._is_asked = False
+        """Whether the main thread has yet to answer a request to inspect its callback."""
         self._places: tuple[CodeType, ...] = (
             SimLoop._run_callbacks.__code__,
             SimLoop.run_callback.__code__,
@@ -96,9 +99,21 @@ class Watchdog:
             is_due = self._exceeded is not None and (loop.halted is None or idle)
             if loop.user_code_timer and (error := loop.user_code_timer.ignored_cancellation()):
                 self._ignored, is_due = error, True
-            if is_due or (idle and idle % _IDLE_CHECKS == 0):
-                signal.pthread_kill(self._main, self._signal)
+            if is_due or self._is_asked or (idle and idle % _IDLE_CHECKS == 0):
+                self._ask_main_thread()
             self._own_cpu = thread_time()
+
+    def _ask_main_thread(self) -> None:
+        """Make it call `_inspect`. Only a thread that is blocked gets a real signal.
+
+        A real signal fails a system call that is at work with EINTR, such as a `rename` for
+        which overlayfs copies the file.
+        """
+        if self._is_asked and not is_working(threading.main_thread()):
+            signal.pthread_kill(self._main, self._signal)
+        else:
+            self._is_asked = True
+            _thread.interrupt_main(self._signal)
 
     def _place(self, process: Process) -> tuple[str, str]:
         """Return the name of a running node and its current line."""
@@ -108,6 +123,7 @@ class Watchdog:
 
     def _inspect(self, number: int, frame: FrameType | None) -> None:
         """Halt the run if it must end, and raise ProcessGone in a callback that does not return."""
+        self._is_asked = False
         callback, cpu = self._running(frame), process_time() - self._own_cpu
         samples, self._samples = self._samples, self._loop.budget.samples
         is_new = callback is not self._callback or samples != self._samples
