@@ -67,7 +67,7 @@ class Facts:
     workloads: frozenset[str] = frozenset()
     """The names of the workloads that it runs."""
     failing: frozenset[str] = frozenset()
-    """The requests for which a bound on the whole run demands errors. See `requests_key`."""
+    """The requests of which a bound on the whole run demands that all fail. See `requests_key`."""
     delivery_limit: float = 0.0
     """Its greatest limit on `delivery latency` in seconds, which subscribers must wait for."""
 

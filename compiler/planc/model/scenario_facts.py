@@ -4,7 +4,6 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 from dataclasses import replace
-from typing import Literal
 
 from planc import model as m
 from planc.vocabulary.functions import AIMING
@@ -177,32 +176,31 @@ def _features(part: m.Part) -> Iterator[Feature]:
             yield from (Feature.AT_STEP,) if part.trigger else ()
 
 
-def _demanded_errors(bound: m.ExpectMeasure) -> Literal["all", "some"] | None:
-    """Return how many requests of a whole run must fail. A limit such as `<= 100%` demands none."""
+def _demands_total_failure(bound: m.ExpectMeasure) -> bool:
+    """Return whether each request that a bound selects must fail, in a whole run.
+
+    A bound such as `> 0%` also holds for an operation that works, so it accepts none that does not.
+    """
     measure = bound.measure
     if measure.name not in ERROR_MEASURES or measure.window is not None:
-        return None
-    worst, towards_worst = (0, "<") if MEASURES[measure.name].better == "higher" else (1, ">")
+        return False
+    worst, towards_worst = (0, "<=") if MEASURES[measure.name].better == "higher" else (1, ">=")
     is_worst = isinstance(bound.value, m.Constant) and bound.value.value == worst
-    if is_worst and bound.form in ("==", f"{towards_worst}="):
-        return "all"
-    return "some" if bound.form.startswith(towards_worst) else None
+    return is_worst and bound.form in ("==", towards_worst)
 
 
 def _demands_only_errors(bound: m.ExpectMeasure) -> bool:
     measure = bound.measure
     is_of_all = not (measure.of or measure.operation or measure.workload or measure.nodes)
-    return is_of_all and _demanded_errors(bound) == "all"
+    return is_of_all and _demands_total_failure(bound)
 
 
 def _failing_requests(parts: list[m.Part]) -> Iterator[str]:
-    """A demand for some errors in a whole load does not say which operation may never work."""
     for part in parts:
         match part:
             case m.Expect(expectation=m.ExpectMeasure(measure=measure) as bound):
-                demanded = _demanded_errors(bound)
-                is_named = (measure.of and demanded) or (measure.workload and demanded == "all")
-                if is_named and not measure.operation:
+                is_named = (measure.of or measure.workload) and not measure.operation
+                if is_named and not measure.nodes and _demands_total_failure(bound):
                     workload = measure.workload.name if measure.workload else None
                     yield requests_key(workload, measure.of)
 

@@ -8,7 +8,7 @@ from support import launch
 
 from . import systems
 from .case import Case, Defect
-from .law import Pair
+from .law import Pair, Verdict
 from .runner import Runner
 from .variations import LAWS
 
@@ -134,3 +134,27 @@ def test_the_former_violations_obey_their_laws() -> None:
     outcomes = Runner(launch.module).outcomes(FORMER)
 
     assert [str(each) for each in outcomes if each.is_violation or not each.is_decisive] == []
+
+
+def test_their_healthy_twins_pass() -> None:
+    twins = {each.name: replace(each.first, defect=None, behaviour="healthy") for each in FORMER}
+
+    verdicts = dict(zip(twins, Runner(launch.module).verdicts([*twins.values()]), strict=True))
+
+    assert {name: each for name, each in verdicts.items() if each is not Verdict.PASSED} == {}
+
+
+def test_no_check_accepts_what_has_never_worked() -> None:
+    one_node = replace(_FOLLOWER, faults=_CRASH_N3).with_defect(since=0)
+    checks = (
+        "expect error rate of write > 0%",
+        "expect error rate of write on n3 == 100%",
+        'expect python "builtins:bool"(history)',
+    )
+    cases = [each.checking(e) for each in (one_node, all_nodes) for e in checks]
+    meant_to_fail = all_nodes.checking("expect error rate of write == 100%")
+
+    *verdicts, of_meant_to_fail = Runner(launch.module).verdicts([*cases, meant_to_fail])
+
+    assert verdicts == [Verdict.INCONCLUSIVE] * len(cases)
+    assert of_meant_to_fail is Verdict.PASSED

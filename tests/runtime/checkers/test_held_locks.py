@@ -1,9 +1,11 @@
 """`mutually-exclusive` passes across a restart only if a forgotten lock would have shown."""
 
+from dataclasses import replace
+
 import pytest
 
 from planc_runtime.checkers.durability_coverage_check import Fault
-from planc_runtime.engine.judge.fault_evidence import locked_across
+from planc_runtime.engine.judge.fault_evidence import holds_across
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.interfaces.reply_class import ReplyClass
 
@@ -28,7 +30,8 @@ def unclear(node):
 
 
 def verdict(*operations):
-    return locked_across(Verdict(Result.PASSED, ""), History(list(operations)), [CRASH])
+    passed = Verdict(Result.PASSED, "")
+    return holds_across("mutually-exclusive", passed, History(list(operations)), [CRASH])
 
 
 BLOCKED = call("acquire", "bob", 6, ReplyClass.TIMEOUT)
@@ -65,3 +68,13 @@ def test_only_a_lease_that_ends_in_the_outage_is_excused():
 
     assert (short.result, long.result) == (Result.PASSED, Result.INCONCLUSIVE)
     assert "too short" in short.remarks[0]
+
+
+def test_a_crash_before_any_lock_tests_nothing():
+    later = History([call("acquire", "ann", 5), refusal(6)])
+
+    def result(fault):
+        return holds_across("mutually-exclusive", Verdict(Result.PASSED, ""), later, [fault]).result
+
+    assert result(replace(CRASH, crashes=True)) is Result.INCONCLUSIVE
+    assert result(CRASH) is Result.PASSED

@@ -56,7 +56,8 @@ def _is_within(fault: Fault, spans: Sequence[tuple[float, float]]) -> bool:
 def _spans_of_readers(prop: str, sessions: Sessions) -> Iterator[tuple[float, float]]:
     """Yield when a session first knew a version of a key, and when it last read that key.
 
-    Only knowledge that the property protects counts: a lost read breaks no `read-your-writes`.
+    For `read-your-writes`, a session knows only what it has written. For `monotonic-reads`, it
+    knows only what it has read.
     """
     for session in sessions.by_process.values():
         for key, reads in session.reads.items():

@@ -109,6 +109,8 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
     # The accounts of a bank are filled before its history begins.
     if prop != "bank-total" and _are_early_crashes(faults, history):
         return _inconclusive(verdict, _nothing_to_lose(restarts[0]))
+    if prop == "mutually-exclusive":
+        return _locked_across(verdict, history, restarts)
     if prop in OF_SESSIONS:
         # A restart after the last response is no part of the history.
         last = max((o.invoked for o in normalize_history(history) if o.served), default=0.0)
@@ -139,11 +141,7 @@ def _are_early_crashes(faults: Sequence[Fault], history: History) -> bool:
     return all(each.crashes and each.end is not None and each.end <= first for each in faults)
 
 
-def locked_across(verdict: Verdict, history: History, faults: Sequence[Fault]) -> Verdict:
-    """Like `holds_across`, for `mutually-exclusive`."""
-    restarts = _restarts(faults)
-    if verdict.result is not Result.PASSED or not restarts:
-        return verdict
+def _locked_across(verdict: Verdict, history: History, restarts: Sequence[Fault]) -> Verdict:
     locks = HeldLocks(normalize_history(history))
     threats = [fault for fault in restarts if locks.threatens(fault)]
     tested = {fault.line for fault in threats if locks.spans(fault)}

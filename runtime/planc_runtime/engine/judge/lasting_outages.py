@@ -7,14 +7,12 @@ from planc_vocabulary.result_kinds import ResultKind
 _AFTER_FAULTS = "requests that worked before the faults work again after them"
 _AFTER_OVERLAPS = "the service works again after requests have overlapped"
 _SEND_EARLIER = "inject the first fault later, or give the operation a larger share of the `mix`"
+_DECLARE_ROLES = "if followers answer so by design, declare `role leader` in the service"
 _PROVE_THE_NODE = (
     "give the workload a client for each node, and let it run before the first fault",
-    "if followers answer so by design, declare `role leader` in the service",
+    _DECLARE_ROLES,
 )
-_NAME_THE_NODES = (
-    "if followers answer so by design, declare `role leader` in the service, or name the other "
-    "nodes in the workload's `nodes`"
-)
+_NAME_THE_NODES = f"{_DECLARE_ROLES}, or name the other nodes in the workload's `nodes`"
 _MAKE_IT_WORK = (
     "if the load uses something up, raise that limit; if the service declines such requests, name "
     "its answer with `fails when`"

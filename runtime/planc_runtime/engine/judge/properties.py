@@ -17,7 +17,6 @@ from planc_runtime.engine.judge.fault_evidence import (
     OF_MESSAGES,
     faults_of,
     holds_across,
-    locked_across,
 )
 from planc_runtime.engine.judge.needs import (
     Drain,
@@ -197,8 +196,6 @@ class PropertyCheck:
         verdict = self.unless_paged(verdict, history, self._options)
         if reads_finals:
             verdict = self.unless_replica_failed(verdict)
-        if prop == "mutually-exclusive":
-            return locked_across(verdict, history, faults)
         return holds_across(prop, verdict, history, faults)
 
     def _gather_survivors(self) -> None:

@@ -29,7 +29,6 @@ from planc_runtime.plan.statements.upgrades import Upgrade
 from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.faults import DAMAGING, HEALING_FAULTS
-from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.scenario_facts import Feature
 lazy from planc_runtime.engine.loads.broken_operations import as_error, in_one_line
@@ -58,9 +57,7 @@ def proves_operations(config: ScenarioConfig) -> bool:
         return False
     if options.plant or options.stays_up or not config.strategy.proves_operations:
         return False
-    if {Feature.HISTORY, Feature.PYTHON} <= facts.features and not facts.properties:
-        return False
-    return Feature.EXPECTS_ERRORS not in facts.features or ERROR_MEASURES.isdisjoint(facts.measures)
+    return Feature.EXPECTS_ERRORS not in facts.features
 
 
 def needs_proof(action: Action) -> bool:

@@ -443,15 +443,19 @@ class LastingErrors:
             return suspect, self.with_replies(seen, outage, outages, since)
         return None
 
-    def _reply_of(self, outage: Outage, ending: LoadEnding) -> ProbeReply:
+    def follower_of(self, outage: Outage, ending: LoadEnding) -> str:
+        """Name the node whose role explains an outage, if any."""
         # A node that the last heal has started reports its new role only later.
         in_new_role = outage.node.display_name if ending.has_new_role(outage.suspect) else ""
+        return self.deposed(ending) or in_new_role
+
+    def _reply_of(self, outage: Outage, ending: LoadEnding) -> ProbeReply:
         reply = self.circumstances.of_outage(outage)
         return replace(
             reply,
             is_untried=ending.is_untried(outage.suspect),
             is_due_to_state=outage.is_due_to_state,
-            deposed=self.deposed(ending) or in_new_role,
+            deposed=self.follower_of(outage, ending),
         )
 
     def _before_restarts(self, ending: LoadEnding) -> _Finding | None:

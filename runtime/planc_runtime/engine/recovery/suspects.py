@@ -5,7 +5,7 @@ The history only raises the suspicion. Further requests tell a slow recovery fro
 
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import groupby
 
@@ -129,10 +129,14 @@ def _ends_declined(workload: Workload, requests: Sequence[Operation], count: int
     )
 
 
+def turns_of(served: Iterable[Operation]) -> list[str | None]:
+    """Return the nodes of some requests, in order and without direct repeats."""
+    return [name for name, _ in groupby(each.node for each in served)]
+
+
 def _has_served_in_turn(node: ClusterNode, requests: Sequence[Operation]) -> bool:
     """Whoever has served in turn with the others does not need to lead for that."""
-    turns = [name for name, _ in groupby(each.node for each in requests if each.served)]
-    return turns.count(node.name) > _MOST_TERMS
+    return turns_of(each for each in requests if each.served).count(node.name) > _MOST_TERMS
 
 
 def _mostly_succeed(requests: Sequence[Operation]) -> bool:

@@ -4,17 +4,16 @@
 would pass that rule, whatever the faults have done to it.
 """
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence, Set
 from dataclasses import dataclass
-from itertools import groupby
 
 from planc_runtime.engine.clients.answers import Answer, answer_to, is_read_only, may_block
-from planc_runtime.engine.judge.exemptions import exemption
-from planc_runtime.engine.record.recovery import Unserved
+from planc_runtime.engine.record.recovery import Unserved, Untestable
 from planc_runtime.engine.recovery import messages
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors
 from planc_runtime.engine.recovery.probes import Outage
-from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, is_served
+from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, is_served, turns_of
 from planc_runtime.engine.recovery.tolerance import ONE_SUCCESS
 from planc_runtime.history.operation import Operation
 
@@ -39,13 +38,15 @@ class UntestedOperations:
                 self._record(outage, owners[outage.suspect].healing.healed_at)
 
     def _is_explained(self, outage: Outage, ending: LoadEnding) -> bool:
-        """A node may report its role, or exit, only while it is probed."""
+        """Record an exemption that applies. A node may report its role, or exit, when probed."""
         suspect, circumstances = outage.suspect, self.errors.circumstances
         # A quota that was used up before the faults has left them nothing to break.
         if outage.refusal in circumstances.config.usual_refusals:
             return _was_working(ending, suspect.requests)
-        is_follower = ending.has_new_role(suspect) or self.errors.deposed(ending)
-        return bool(is_follower or exemption(circumstances.of_load(suspect.workload, outage.node)))
+        subject = messages.subject_of(suspect.workload.on.name, [suspect.operation])
+        if follower := self.errors.follower_of(outage, ending):
+            return circumstances.skips(Untestable("avoided follower", names=follower), subject)
+        return circumstances.skips(circumstances.of_load(suspect.workload, outage.node), subject)
 
     def _record(self, outage: Outage, healed: float) -> None:
         suspect, now = outage.suspect, self.errors.probes.retries.now()
@@ -63,23 +64,27 @@ class UntestedOperations:
         workload, circumstances = ending.workload, self.errors.circumstances
         if not ending.healing.is_direct:
             return
+        working = self._working_nodes(ending)
         for name, requests in ending.by_operation.items():
             is_demanded = circumstances.config.declaration.facts.demands_errors(workload.name, name)
             if is_demanded or circumstances.of_allowances(workload, name).line:
                 continue
-            if working := self._working_nodes(ending, name):
-                yield from _by_node(ending, requests, working)
+            if name in working:
+                yield from _by_node(ending, requests, working[name])
             elif _is_failing(ending, requests):
                 whole = Suspect(workload, name, ending.nodes, requests, ONE_SUCCESS)
                 whole.must_answer = ending.has_had_work and not is_read_only(workload.client, name)
                 if whole.must_answer or not _has_waited(ending, requests):
                     yield whole
 
-    def _working_nodes(self, ending: LoadEnding, name: str) -> set[str | None]:
-        """Return the nodes that have served an operation since the heal, also to a probe."""
-        workload, healed = ending.workload, ending.healing.healed_at
-        since = (o for o in self.errors.oplog.history if o.invoked >= healed and o.f == name)
-        return {o.node for o in since if o.cluster == workload.on.name and is_served(workload, o)}
+    def _working_nodes(self, ending: LoadEnding) -> dict[str, set[str | None]]:
+        """Return the nodes that have served each operation since the heal, also to a probe."""
+        workload, found = ending.workload, defaultdict(set)
+        for each in self.errors.oplog.history:
+            is_later = each.invoked >= ending.healing.healed_at and each.cluster == workload.on.name
+            if is_later and each.f in ending.by_operation and is_served(workload, each):
+                found[each.f].add(each.node)
+        return found
 
 
 def _by_node(
@@ -131,12 +136,7 @@ def _has_no_followers(ending: LoadEnding, requests: Sequence[Operation]) -> bool
 
 
 def _have_equal_roles(ending: LoadEnding, requests: Sequence[Operation]) -> bool:
-    later = _turns(ending, [each for each in requests if each.invoked >= ending.healing.healed_at])
+    served = [each for each in requests if is_served(ending.workload, each)]
+    later = turns_of(each for each in served if each.invoked >= ending.healing.healed_at)
     # One change of turns after the heal may be the end of a failover.
-    return len(_turns(ending, ending.before_faults(requests))) > 1 or len(later) > len(set(later))
-
-
-def _turns(ending: LoadEnding, requests: Sequence[Operation]) -> list[str | None]:
-    """Return the nodes that have served some requests, in order and without direct repeats."""
-    nodes = (each.node for each in requests if is_served(ending.workload, each))
-    return [name for name, _ in groupby(nodes)]
+    return len(turns_of(ending.before_faults(served))) > 1 or len(later) > len(set(later))
