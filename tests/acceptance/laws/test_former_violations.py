@@ -146,6 +146,7 @@ def test_their_healthy_twins_pass() -> None:
 
 def test_no_check_accepts_what_has_never_worked() -> None:
     one_node = replace(_FOLLOWER, faults=_CRASH_N3).with_defect(since=0)
+    all_nodes = one_node.with_defect(nodes=())
     checks = (
         "expect error rate of write > 0%",
         "expect error rate of write on n3 == 100%",
