@@ -128,6 +128,8 @@ class ActiveFaults:
     """These may delay a `heal`, `start` or `resume` until the active faults have been judged."""
     listeners: list[Callable[[ActiveFault], bool]] = field(default_factory=list)
     """These hear of each fault that begins or ends, and return whether they now ask its nodes."""
+    deadlines: list[Deadline] = field(default_factory=list)
+    """All running `within` blocks. The lines of any of them may cause an I/O step."""
 
     def __post_init__(self) -> None:
         self.armed = ArmedFaults(self._topology, self.miss)
@@ -275,7 +277,7 @@ class ActiveFaults:
             injected.record.hold = InjectionStatus.INDETERMINATE
             injected.record.proof = injected.record.healed
         self._emit_phase(injected, "end", injected.record.healed)
-        for deadline in DEADLINES.get():
+        for deadline in self.deadlines if injected.is_at_step else DEADLINES.get():
             deadline.note_start(injected.started_nodes)
         if failure is not None:
             raise CannotRun(f"could not heal `{injected.record.name}`: {failure.message}")

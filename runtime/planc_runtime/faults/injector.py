@@ -213,7 +213,9 @@ class FaultInjector:
                 self._pending.discard(entry)
             case Within():
                 entry.progress = "it had begun, but not finished"
-                async with self._statements.within(action.seconds, action.location):
+                async with self._statements.within(
+                    action.seconds, action.location, is_alone=self._is_alone
+                ):
                     await self._run_in_sequence(action.actions)
                 complete()
             case Sequence_():
@@ -494,13 +496,21 @@ class FaultInjector:
             injected = await self._inject(fault, targets, rng)
             if (duration := _duration(fault, stated_duration)) is None:
                 return partial(asyncio.sleep, 0)
-            return partial(self._heal_after, fault, injected, duration)
+            return partial(self._heal_armed, fault, injected, duration)
 
         try:
             if armed := await self._faults.armed.arm(fault, targets, self._context, rng, inject):
                 self.armed.append(armed)
         except Missing as missing:
             self._faults.miss(fault, missing.message)
+
+    async def _heal_armed(self, fault: Fault, injected: ActiveFault, duration: float) -> None:
+        """Heal a fault in the task of its trigger, which the running blocks may have to await."""
+        task = asyncio.current_task()
+        assert task is not None
+        for deadline in self._faults.deadlines if fault.kind in STARTING_FAULTS else ():
+            deadline.note_fault(task, duration)
+        await self._heal_after(fault, injected, duration)
 
     async def _run_or_spawn(
         self, fault: Fault, work: Coroutine[Any, Any, None], duration: float

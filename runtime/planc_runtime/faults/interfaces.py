@@ -81,7 +81,7 @@ class Statements(Protocol):
     def rounds(self, count: int) -> Iterator[int]: ...
 
     def within(
-        self, seconds: Any, location: SourceLocation | None
+        self, seconds: Any, location: SourceLocation | None, *, is_alone: bool
     ) -> AbstractAsyncContextManager[None]: ...
 
     def rounds_until(

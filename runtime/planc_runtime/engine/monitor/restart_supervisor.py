@@ -23,11 +23,15 @@ class RestartSupervisor:
         self._restarted = Notifier()
         self.errors: dict[ClusterNode, str] = {}
         """The reason why an automatic restart could not launch a node."""
+        self.listeners: list[Callable[[Sequence[ClusterNode]], None]] = []
+        """These hear of the nodes that have been restarted automatically."""
 
     def watch(self, node: ClusterNode) -> None:
         """Supervise the incarnation that has just started."""
         node.restarts.since = self._now()
         self._restarted.notify_all()
+        for listener in self.listeners if node.restarts.attempts else ():
+            listener([node])
         has_policy = node.service.job or node.service.restart.when != "no"
         if not self._closed and (has_policy or node.external):
             work = self._follow(node) if node.external else self._supervise(node)

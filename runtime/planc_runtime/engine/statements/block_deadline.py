@@ -2,11 +2,14 @@
 
 Each node is probed from its start on, but is awaited only after the block's last line. It can
 therefore need a peer that a later line starts, and a late end of the block does not make it late.
+
+A fault at an I/O step and a restart policy start a node without a line. Any request may have caused
+that, so each block that is running then awaits the node.
 """
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Sequence
-from contextlib import asynccontextmanager, suppress
+from collections.abc import AsyncIterator, Callable, Iterator, Sequence
+from contextlib import asynccontextmanager, contextmanager, suppress
 from dataclasses import dataclass, field
 
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -33,15 +36,21 @@ class BlockDeadline:
     """Returns how a busy host may explain a delay since some time, if it may."""
     seconds: float
     location: SourceLocation | None
+    is_alone: bool
+    """False if other lines or a load run beside the block."""
     end: float = field(init=False)
     _is_open: bool = True
     _faults: list[asyncio.Task[None]] = field(default_factory=list)
-    """The faults of a timeline that have yet to start a node."""
+    """The faults beside its lines that have yet to start a node."""
     _probes: dict[ClusterNode, asyncio.Task[str]] = field(default_factory=dict)
     _started_at: dict[ClusterNode, float] = field(default_factory=dict)
+    _own: set[ClusterNode] = field(default_factory=set)
+    """The nodes whose start is certainly the work of this block."""
+    _earlier_exits: set[tuple[ClusterNode, int]] = field(init=False)
 
     def __post_init__(self) -> None:
         self.end = self.now() + self.seconds
+        self._earlier_exits = set(self._exits())
 
     def note_start(self, nodes: Sequence[FaultTarget]) -> None:
         # A fault of the block can outlast it.
@@ -50,6 +59,8 @@ class BlockDeadline:
                 self._probes[node].cancel()
             self._probes[node] = asyncio.create_task(self._probe(node), name="deadline")
             self._started_at[node] = self.now()
+            if self.is_alone or self in DEADLINES.get():
+                self._own.add(node)
 
     def note_fault(self, task: asyncio.Task[None], duration: float) -> None:
         # A fault that is meant to outlast the block is the setting of its other lines.
@@ -59,32 +70,51 @@ class BlockDeadline:
     @asynccontextmanager
     async def enforced(self) -> AsyncIterator[None]:
         """Interrupt a block at the deadline. Raises StepFailed, or Inconclusive if it is unfair."""
-        token, has_run_lines = DEADLINES.set((*DEADLINES.get(), self)), False
+        has_run_lines = False
         try:
             async with asyncio.timeout(self.seconds + _ROUNDING) as limit:
-                yield
-                has_run_lines = True
-                await self._wait_for_nodes()
+                with self._hearing_of_starts():
+                    with DEADLINES.set((*DEADLINES.get(), self)):
+                        yield
+                    has_run_lines = True
+                    await self._wait_for_nodes()
         except TimeoutError:
             if not limit.expired():
                 raise
         finally:
-            DEADLINES.reset(token)
             self._is_open = False
             unready = [node for node, probe in self._probes.items() if probe.cancel()]
         # Work that never waits cannot be interrupted.
         if limit.expired() or self.now() > self.end + _ROUNDING:
             raise self._located(self._miss(unready if has_run_lines else []))
 
+    @contextmanager
+    def _hearing_of_starts(self) -> Iterator[None]:
+        faults, supervisor = self.starting.faults, self.starting.waiter.supervisor
+        faults.deadlines.append(self)
+        supervisor.listeners.append(self.note_start)
+        try:
+            yield
+        finally:
+            faults.deadlines.remove(self)
+            supervisor.listeners.remove(self.note_start)
+
+    def _exits(self) -> list[tuple[ClusterNode, int]]:
+        """Return the nodes that wait for their restart policy, with the numbers of their starts."""
+        nodes = self.starting.waiter.topology.nodes()
+        return [(each, each.starts) for each in nodes if each.restarting]
+
     async def _wait_for_nodes(self) -> None:
+        await self.starting.faults.armed.settle()
         while busy := [each for each in self._faults if not each.done()]:
             await asyncio.wait(busy)
+        self.note_start([each[0] for each in self._exits() if each not in self._earlier_exits])
         for node in [each for each in self._probes if is_kept_down(each)]:
             self._probes.pop(node).cancel()
         while busy_probes := [each for each in self._probes.values() if not each.done()]:
             await asyncio.wait(busy_probes)
         for node, probe in self._probes.items():
-            if exit_text := probe.result():
+            if (exit_text := probe.result()) and node in self._own:
                 raise self._located(StepFailed(exit_text, help=describe_start(node)))
 
     async def _probe(self, node: ClusterNode) -> str:
@@ -112,6 +142,10 @@ class BlockDeadline:
         faults = [self._hit_by(each) for each in unready]
         if faults and all(faults):
             return Inconclusive(f"{missed}, but `{faults[0]}` has interrupted the start")
+        if unready and self._own.isdisjoint(unready):
+            return Inconclusive(
+                f"{missed}, but something beside the block may have caused the start"
+            )
         return StepFailed(missed, help=self._advice(unready[0]) if unready else "")
 
     def _hit_by(self, node: ClusterNode) -> str:

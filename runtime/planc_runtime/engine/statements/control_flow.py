@@ -147,14 +147,16 @@ class ControlFlow:
         return self.steps.rounds(count)
 
     @asynccontextmanager
-    async def within(self, within: Any, location: SourceLocation | None) -> AsyncIterator[None]:
+    async def within(
+        self, within: Any, location: SourceLocation | None, *, is_alone: bool
+    ) -> AsyncIterator[None]:
         """Give a block a deadline. See `BlockDeadline`."""
         # The checks before the block must not use up its time.
         await self.steps.claims.settle()
         seconds = await self._deadline(within)
         explain_delay = self.conditions.extender.overload.explain_delay
         deadline = BlockDeadline(
-            self.steps.starting, self.context.now, explain_delay, seconds, location
+            self.steps.starting, self.context.now, explain_delay, seconds, location, is_alone
         )
         async with deadline.enforced():
             yield

@@ -274,7 +274,7 @@ class Interpreter:
         return self._flow.rounds_until(condition, within, caller_location())
 
     def within(self, seconds: Any) -> AbstractAsyncContextManager[None]:
-        return self._flow.within(seconds, caller_location())
+        return self._flow.within(seconds, caller_location(), is_alone=True)
 
     async def each(self, values: Any, *, only_checks: bool = False) -> Sequence[Expr]:
         location = caller_location()

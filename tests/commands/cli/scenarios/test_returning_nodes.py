@@ -27,8 +27,20 @@ async def main(node):
     others = [each for each in node.peers if each.ip != node.ip]
     while node.params["quorum"] and not any([await is_running(each) for each in others]):
         await asyncio.sleep(0.05)
-    server = await asyncio.start_server(lambda _, w: w.close(), node.ip, node.ports["http"])
-    await server.serve_forever()
+    requests = asyncio.Queue()
+
+    async def serve(reader, writer):
+        if line := await reader.readline():
+            with (node.data / "log").open("wb") as file:
+                os.fsync(file.fileno())
+            writer.write(b"ok\\n")
+            requests.put_nowait(line)
+        writer.close()
+
+    await asyncio.start_server(serve, node.ip, node.ports["http"])
+    while await requests.get() != b"exit\\n":
+        pass
+    raise SystemExit(1)
 
 
 async def is_running(peer):
@@ -46,6 +58,9 @@ service member {
   param  startup = 0.6
   param  quorum = false
   ready  tcp on http within 6s
+}
+client text over tcp on port http {
+  say(word) line "{word}" returns reply
 }
 cluster store {
   nodes 3 of member
@@ -83,12 +98,12 @@ QUORUM = "cluster store { set quorum = true }\nstop store\n"
 def results(project, planc):
     """Run one scenario for each body, and return their summaries by body."""
 
-    def run(bodies, *options):
+    def run(bodies, *options, head=HEAD):
         Path("plans/server.py").write_text(SERVER)
         scenarios = (
             f'scenario "case {n}" {{\n{indent(body, "  ")}\n}}\n' for n, body in enumerate(bodies)
         )
-        Path("plans/small.plan").write_text(HEAD + "".join(scenarios))
+        Path("plans/small.plan").write_text(head + "".join(scenarios))
         done = planc("run", "-n", "1", *options)
         assert Path("reports/small/summary.json").exists(), done.out + done.err
         found = json.loads(Path("reports/small/summary.json").read_text())["scenarios"]
@@ -133,6 +148,29 @@ def test_a_deadline_holds_for_each_node_that_its_block_starts(results):
         assert summaries[each]["verdict"] == "failed"
         assert "the block did not end within 0.5 s" in summaries[each]["because"]
     assert "n1 was not ready" in summaries[late[0]]["because"]
+
+
+def test_a_deadline_holds_for_a_start_without_a_line(results):
+    arm, write = 'crash n1 before it syncs "log" for 100ms', 'expect call text.say("a") on n1 fails'
+    exits = 'call text.say("exit") on n1\nwait 10ms'
+    cases = [
+        (PLACES[0], "", f"{arm}\n{write}"),
+        (PLACES[0], arm, write),
+        (PLACES[0], arm, f"{write}\nwait 200ms"),
+        (PLACES[2], "", f"{arm}\n{write}"),
+        (PLACES[0], "mortal", exits),
+        (PLACES[0], "mortal", f"{exits}\nwait 200ms"),
+    ]
+    beside = [(PLACES[2], arm, write), (PLACES[2], "mortal", exits)]
+    verdicts = {with_deadline("500ms", *each): "failed" for each in cases}
+    verdicts |= {with_deadline("500ms", *each): "inconclusive" for each in beside}
+    late = list(verdicts)
+    verdicts |= {with_deadline("3s", *each): "passed" for each in (*cases, *beside)}
+    verdicts[f"mortal\n{exits}\nwithin 50ms {{ wait 10ms }}\nexpect n3.running"] = "passed"
+    summaries = results(list(verdicts), head=HEAD.replace("  ready", "  restart always\n  ready"))
+    assert {body: each["verdict"] for body, each in summaries.items()} == verdicts
+    for each in late:
+        assert "within 0.5 s: n1 was not ready" in summaries[each]["because"]
 
 
 def test_a_deadline_leaves_other_nodes_alone(results):
