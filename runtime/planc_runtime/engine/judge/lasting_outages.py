@@ -24,11 +24,13 @@ _RESTART_LATER = "leave more time between the two faults, or test the first one 
 def judge_outage(outage: Unserved) -> Verdict:
     """It is a failure, unless something else than the service may explain it."""
     result, measured, evidence = Result.FAILED, outage.symptom, list(outage.advice)
-    if outage.was_unreliable:
+    if outage.was_unreliable or outage.may_be_declined:
         result = Result.INCONCLUSIVE
         evidence.insert(0, _NAME_THE_NODES if outage.is_unasked else _MAKE_IT_WORK)
         measured += (
             "; it did not work reliably before the first fault, so that may not be its cause"
+            if outage.was_unreliable
+            else "; a healthy service may also answer so, as when its queue is empty"
         )
     elif outage.is_unasked:
         result, evidence = Result.INCONCLUSIVE, list(_PROVE_THE_NODE)

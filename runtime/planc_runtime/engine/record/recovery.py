@@ -140,6 +140,8 @@ class Unserved:
     """True if it is untried only on its node."""
     was_unreliable: bool = False
     """True if it did not work well enough before the first fault for that to be blamed."""
+    may_be_declined: bool = False
+    """True if it worked until the first fault, but a state or a role may explain its errors."""
     may_lack_session: bool = False
     """True if the load's clients got errors, and the probes could not log in to confirm them."""
     is_cut_short: bool = False

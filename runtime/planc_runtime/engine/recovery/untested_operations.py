@@ -35,7 +35,7 @@ class UntestedOperations:
         )
         for outage in outages:
             if outage.suspect.workload.name not in notes.given_up:
-                self._record(outage, owners[outage.suspect].healing.healed_at)
+                self._record(outage, owners[outage.suspect])
 
     def _is_explained(self, outage: Outage, ending: LoadEnding) -> bool:
         """Record an exemption that applies. A node may report its role, or exit, when probed."""
@@ -48,15 +48,18 @@ class UntestedOperations:
             return circumstances.skips(Untestable("avoided follower", names=follower), subject)
         return circumstances.skips(circumstances.of_load(suspect.workload, outage.node), subject)
 
-    def _record(self, outage: Outage, healed: float) -> None:
+    def _record(self, outage: Outage, ending: LoadEnding) -> None:
         suspect, now = outage.suspect, self.errors.probes.retries.now()
+        healed, before = ending.healing.healed_at, ending.before_faults(suspect.requests)
+        was_reliable = bool(before) and all(is_served(ending.workload, each) for each in before)
         # The clumps of a stress run may use up what the declared load does not.
         self.errors.recorder.notes.is_partial |= not outage.is_breakdown
         seen = Unserved(
             messages.still_failing(outage, now - healed, healed),
             messages.how_to_allow(suspect.workload.name, [suspect.operation]),
             is_unasked=suspect.is_of_node,
-            was_unreliable=True,
+            was_unreliable=not was_reliable,
+            may_be_declined=was_reliable,
         )
         self.errors.record(suspect, seen)
 
