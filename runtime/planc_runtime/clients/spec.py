@@ -1,12 +1,13 @@
 """Data types that describe a runnable client: its endpoints, operations and per-protocol requests.
 
-Plan expressions have become plain functions.
+Plan expressions have become plain functions, apart from those of a flow's statements.
 """
 
 import os
 from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from random import Random
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.flows.flow_results import ResultUse
@@ -14,6 +15,8 @@ from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.interfaces.exchange import Origin
 from planc_runtime.interfaces.node import HasAddresses
+from planc_runtime.plan.declarations.flows import Flow
+from planc_runtime.plan.values.scope import Scope as EvaluationScope
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
 from planc_vocabulary.operation_semantics import Meaning
@@ -22,12 +25,10 @@ from planc_vocabulary.operation_verbs import canonical_verb
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.clients.credentials import ServiceLogin
     from planc_runtime.clients.error_samples import ErrorSamples
-    from planc_runtime.clients.flows.flow_names import LoopValues
     from planc_runtime.clients.http.cookies import CookieJar
     from planc_runtime.clients.http.parser import HttpResponse
     from planc_runtime.clients.routing.hang_ups import HangUps
     from planc_runtime.faults.reply_cuts import ReplyCuts
-    from planc_runtime.plan.expressions.expr import NamedValue
 
 Scope = Mapping[str, Any]
 """The names that an operation's expressions can use: its parameters and the response fields."""
@@ -205,20 +206,21 @@ class DialogueSpec:
     """The parameters that the steps read. Requests share a connection only if these are equal."""
 
 
-Seconds = Callable[[Scope], float]
-
-
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, eq=False, slots=True)
 class Poll:
-    until: Callable[[Scope], Any]
+    until: Any
     statuses: frozenset[int | str]
     """The statuses that the condition tests for. Other errors never satisfy it."""
-    every: Seconds
-    within: Seconds
+    every: Any
+    within: Any
+    needs_items: bool = False
+    """True for an `eventually` that an empty list alone could satisfy."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, eq=False, slots=True)
 class CallStep:
+    """A call of a flow, with all that can be computed before its first request."""
+
     operation: str
     arguments: Callable[[Scope], Arguments]
     name: str | None
@@ -231,84 +233,18 @@ class CallStep:
 
 
 @dataclass(frozen=True, slots=True)
-class CheckStep:
-    text: str
-    violation: Callable[[Scope], str | None]
-    """Returns the values that make the condition false, or None if it holds."""
-    vacuous_part: Callable[[Scope], str] | None = None
-    """Returns the `all` or `any` without items on which it rests. None if its flow has neither."""
-
-
-@dataclass(frozen=True, slots=True)
-class LetStep:
-    text: str
-    name: str
-    value: Callable[[Scope], NamedValue]
-
-
-@dataclass(frozen=True, slots=True)
-class WhenStep:
-    text: str
-    holds: Callable[[Scope], bool]
-    exit: int
-
-
-@dataclass(frozen=True, slots=True)
-class ForStep:
-    text: str
-    name: str | None
-    values: Callable[[Scope], LoopValues]
-    exit: int
-    checks: tuple[int, ...] = ()
-    """The positions of the `expect` steps that hold if a filter has left no value."""
-
-
-@dataclass(frozen=True, slots=True)
-class UntilStep:
-    text: str
-    holds: Callable[[Scope], bool]
-    within: Seconds
-    exit: int
-
-
-@dataclass(frozen=True, slots=True)
-class PauseStep:
-    text: str
-    seconds: Seconds
-
-
-@dataclass(frozen=True, slots=True)
-class DuringStep:
-    text: str
-    seconds: Seconds
-    every: float
-    exit: int
-
-
-@dataclass(frozen=True, slots=True)
-class WithinStep:
-    text: str
-    seconds: Seconds
-    exit: int
-
-
-@dataclass(frozen=True, slots=True)
-class EndStep:
-    next: int
-    names: frozenset[str]
-
-
-HeadStep = WhenStep | ForStep | UntilStep | DuringStep | WithinStep
-BoundStep = CallStep | PauseStep | CheckStep | LetStep | HeadStep | EndStep
-"""A step of `plan.declarations.flows`, with functions for its expressions."""
-
-
-@dataclass(frozen=True, slots=True)
 class FlowSpec:
-    steps: tuple[BoundStep, ...]
+    declared: Flow
+    calls: Mapping[int, CallStep]
+    """The calls among its steps, by position."""
+    scope: EvaluationScope
+    """What its expressions see beside its own names."""
+    rng: Random
     accepts_202: bool = False
     checkpoints: frozenset[int] | None = None
     """The positions at which the names are recorded. None if the requests show the whole run."""
+    has_quantifier: bool = True
+    """False if none of its checks can rest on an empty list."""
 
 
 @dataclass(frozen=True, slots=True)

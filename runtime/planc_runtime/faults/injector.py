@@ -37,7 +37,6 @@ from planc_runtime.faults.statement_completion_tracker import (
 from planc_runtime.faults.target_resolver import (
     Targets,
     check_counts,
-    drawn,
     is_rolling,
     resolve_nodes,
     resolve_targets,
@@ -62,10 +61,10 @@ from planc_runtime.plan.statements.actions import (
     Sequence_,
     Step,
     Together,
-    Weighted,
     When,
     Within,
 )
+from planc_runtime.plan.statements.expectations import drawn
 from planc_runtime.plan.statements.fault_formatting import applied_text
 from planc_runtime.plan.statements.upgrades import Upgrade
 from planc_runtime.plan.statements.variables import Assignment, ScopedBlock
@@ -83,6 +82,7 @@ from planc_vocabulary.faults import (
     STARTING_FAULTS,
     affects_mocks,
 )
+lazy from planc_runtime.plan.statements.rules import picked, repetitions
 
 Spawn = Callable[[Coroutine[Any, Any, None]], asyncio.Task[None]]
 
@@ -337,7 +337,7 @@ class FaultInjector:
     async def _repeat_times(self, action: Repeat, entry: StatementOccurrence) -> None:
         await self._context.refresh(action.times)
         await self._context.fetch(action.times)
-        times = check_limit(limits.REPEATS, int(value_of(action.times, self._context.scope())))
+        times = repetitions(action.times, self._context.scope())
         if action.together:
             await self._loop_together(entry, range(times), lambda _: action.actions)
         elif times > 0 and self._is_alone:
@@ -398,16 +398,10 @@ class FaultInjector:
 
     async def pick(self, action: Pick) -> list[int]:
         """Return the positions of the choices to execute."""
-        await self._context.refresh(action.count, [each.share for each in action.choices])
+        weights = [each.share for each in action.choices]
+        await self._context.refresh(action.count, weights)
         rng = self._stream(action)
-        count = int(value_of(action.count, self._context.scope(rng)))
-        remaining = list(action.choices)
-        picked: list[int] = []
-        for _ in range(min(count, len(remaining))):
-            chosen = _by_weight(remaining, self._context, rng)
-            remaining.remove(chosen)
-            picked.append(action.choices.index(chosen))
-        return picked
+        return picked(action.count, weights, self._context.scope(rng), rng)
 
     async def _for_each(self, action: ForEach, entry: StatementOccurrence) -> None:
         def body(value: Any) -> Sequence[Action]:
@@ -700,8 +694,3 @@ def _recorded_targets(fault: Fault, targets: Targets) -> Sequence[FaultTarget]:
         if fault.links is None and len(targets.sides) > 1
         else targets.all
     )
-
-
-def _by_weight(choices: Sequence[Weighted], context: Evaluator, rng: Random) -> Weighted:
-    weights = [float(value_of(choice.share, context.scope(rng))) for choice in choices]
-    return rng.choices(choices, weights)[0]

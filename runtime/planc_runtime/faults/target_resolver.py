@@ -22,10 +22,9 @@ from planc_runtime.plan.expressions.node_targets import (
 )
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.actions import Fault
-from planc_runtime.plan.statements.expectations import settled
+from planc_runtime.plan.statements.expectations import drawn
 from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
 from planc_runtime.plan.values.nodeset import NodeSet
-from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_range_checks import check_limit
 from planc_vocabulary import limits
@@ -180,13 +179,6 @@ def _members(target: Any, scope: Scope) -> Iterator[Any]:
             yield from _members(each, scope)
     else:
         yield found
-
-
-def drawn(amount: Any, rng: Random) -> Any:
-    """Return a parameter, drawing it at random if it is a range."""
-    if isinstance(amount, Range):
-        return rng.uniform(settled(amount.low), settled(amount.high))
-    return settled(amount)
 
 
 def seconds_of(duration: Any, context: Evaluator, rng: Random) -> float | None:

@@ -16,6 +16,7 @@ from planc_runtime.history.operation import (
     stored_args,
     stored_value,
 )
+from planc_runtime.history.operation_kinds import CHECKPOINTS
 from planc_runtime.history.padding_compression import LARGE, Padded, restored, shortened
 from planc_runtime.history.spilled_values import (
     SPILL_SIZE,
@@ -72,7 +73,9 @@ def encode(operation: Operation) -> str:
     if operation.means is not None:
         row["means"] = str(operation.means)
     if operation.extra:
-        row["extra"] = operation.extra
+        row["extra"] = extra = operation.extra
+        if CHECKPOINTS in extra:
+            row["extra"] = {key: each for key, each in extra.items() if key != CHECKPOINTS}
     for each in values:
         if type(each) is Padded or (type(each) is str and len(each) >= LARGE):
             row |= shortened(values)

@@ -28,7 +28,9 @@ PASSED = "passed"
 VACUOUS = "vacuous"
 """The position and the `all` or `any` of each `expect` that has held only for empty lists."""
 CHECKPOINTS = "checkpoints"
-"""Beside `PASSED`, pairs of a position at which a flow can be resumed and its names there."""
+"""Beside `PASSED`, a `Checkpoint` for each position at which a flow can be resumed. Only the
+running scenario needs them, so no file has them.
+"""
 PROBE_OF = "probe_of"
 """For a probe by which planc finds out whether a service works, the workload that it stands for."""
 PROBE_KEY = "planc-probe"

@@ -51,6 +51,14 @@ NAMED = """call place(v)
     let found = call page(v) until code == 200 within 2s
     let line = found.lines[0]
     expect line == 1"""
+RESPONSE = """call place(v)
+    let early = call page(v)
+    %s
+    wait 1s
+    let found = call page(v) until code == 200 within 2s
+    expect %s.text != "" and found.lines == [1]"""
+IN_LIST = RESPONSE % ("let kept = [early]", "kept[0]")
+IN_PLAIN_FLOW = RESPONSE % ("", "first([early])")
 CALL = "call api.buy(7)\n expect ready(store)"
 RUN = "run traffic for 1s"
 CRASH = "run traffic for 3s { at 1050ms crash n1 for 500ms }"
@@ -67,6 +75,9 @@ CASES = {
     "a skipped write is no work": (NO_WORK, "forgets", CRASH, "passed", "stopped before it"),
     "a name for a lost value": (NAMED, "forgets", CRASH, "failed", "false in"),
     "a name for a kept value": (NAMED, "healthy", CRASH, "passed", "true in"),
+    "a list keeps its response": (IN_LIST, "healthy", CRASH, "passed", "stopped before it"),
+    "a response and a lost value": (IN_LIST, "forgets", CRASH, "failed", "false in"),
+    "a response without a let": (IN_PLAIN_FLOW, "healthy", CRASH, "passed", "stopped before it"),
     "nested loops count": (COUNTS, "healthy", RUN, "passed", "true in 10 completed"),
     "a round without a request": (IDLE, "healthy", CALL, "failed", "did not hold within 0.05 s"),
     "a name ends with its block": (ENDED_NAME, "healthy", CALL, "passed", ""),

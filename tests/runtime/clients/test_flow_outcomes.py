@@ -1,14 +1,17 @@
 """The outcome of a flow follows from the replies to its requests."""
 
 import itertools
+import pickle
 from typing import Any
 
 import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.clients.flows.flow_steps import flow_steps
+from planc_runtime.history.operation_kinds import CHECKPOINTS, VACUOUS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.plan.values.scope import Scope
 from support.histories import class_of_error
 from support.web import client_spec
 
@@ -28,7 +31,9 @@ def status(code: int, outcome: Outcome = OK, value: Any = None) -> Reply:
     )
 
 
-def run(steps: list[Any], replies: list[Reply], name: str = "task") -> tuple[Reply, int]:
+def run(
+    steps: list[Any], replies: list[Reply], name: str = "task", latency: float = 0.0
+) -> tuple[Reply, int]:
     """Return the reply of a flow and the number of its requests. The last reply repeats."""
     spec = client_spec("http", *REQUESTS, planc.operation(name, (), planc.flow(*steps)))
     operation, now, sent, reply = spec.operations[name], [0.0], 0, None
@@ -38,6 +43,7 @@ def run(steps: list[Any], replies: list[Reply], name: str = "task") -> tuple[Rep
             action = generator.send(reply)
             if isinstance(action, tuple):
                 reply, sent = replies[min(sent, len(replies) - 1)], sent + 1
+                now[0] += latency
             else:
                 now[0] += action
     except StopIteration as end:
@@ -94,3 +100,34 @@ def test_a_false_expectation_stops_the_flow_and_shows_its_values() -> None:
     steps = [planc.flow_call("read", name="x"), planc.flow_expect(planc.var("x") == 1)]
     reply, sent = run([*steps, planc.flow_call("add")], [status(200, value=2)])
     assert (reply.outcome, reply.error, sent) == (UNKNOWN, "expectation failed: x == 1: x was 2", 1)
+
+
+@pytest.mark.parametrize(("latency", "outcome"), [(2.9, OK), (4.0, FAIL)])
+def test_a_response_after_the_deadline_is_a_miss(latency: float, outcome: Outcome) -> None:
+    assert run([poll("read", CODE == 200)], [status(200)], latency=latency)[0].outcome is outcome
+
+
+@pytest.mark.parametrize(
+    ("lists", "sent", "is_vacuous"),
+    [([[]], 4, True), ([[], [True]], 2, False), ([[False], []], 2, False)],
+)
+def test_eventually_waits_for_items(lists: list[Any], sent: int, is_vacuous: bool) -> None:
+    condition = planc.all_(planc.var("r")["value"])
+    asking = planc.flow_call("read", name="r", until=condition, every=1, within=3, is_checked=True)
+    replies = [status(200, value=each) for each in lists]
+    reply, count = run([asking, planc.flow_expect(condition)], replies)
+    assert (reply.outcome, count, VACUOUS in (reply.extra or {})) == (OK, sent, is_vacuous)
+
+
+@pytest.mark.parametrize("first", [status(201, value=1), status(409, FAIL)])
+def test_a_checkpoint_keeps_its_responses_in_another_process(first: Reply) -> None:
+    code = planc.var("kept")[0]["code"]
+    steps = [
+        planc.flow_call("add", name="r", accepts="response"),
+        planc.flow_let("kept", planc.items([planc.var("r")])),
+        planc.flow_call("read"),
+        planc.flow_expect(code == 201),
+    ]
+    reply, _ = run(steps, [first, status(503, UNKNOWN)])
+    names = pickle.loads(pickle.dumps(reply.extra))[CHECKPOINTS][2].names
+    assert code.value(Scope(names)) == first.fields["code"]

@@ -49,7 +49,7 @@ class FlowConnection:
 
     def gate_request(self, flow: str, place: int, gate: RequestGate) -> None:
         """See `GatesRequests`."""
-        self._runner.gated = self._specs[flow].steps[place], gate
+        self._runner.gated = self._specs[flow].calls.get(place), gate
 
     async def prepare(self) -> None:
         await self._inner.prepare()

@@ -11,7 +11,6 @@ from planc_runtime.plan.expressions.expr import CallResult, NamedValue
 from planc_runtime.plan.expressions.type_errors import Source
 from planc_vocabulary.flow_errors import SUCCEEDED_FIELD, TIMED_OUT_FIELD, AcceptedErrors
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
-lazy from planc_runtime.clients.flows.flow_names import EmptyResult
 
 READ_ONLY = frozenset({"read", "read_all", "contains"})
 """The verbs whose requests change nothing."""
@@ -23,6 +22,15 @@ _ACCEPTED: Mapping[AcceptedErrors, frozenset[ReplyClass]] = {
     "response": _RESPONSES,
     "response or timeout": _RESPONSES | LATE,
 }
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class EmptyResult(CallResult):
+    """The result of a call that is not ok, and yet has the value none, as after a redirect."""
+
+    @property
+    def _has_value(self) -> bool:
+        return True
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,6 +1,7 @@
-"""The steps of a flow and the rules for its outcome, as a generator that does no I/O.
+"""One run of a flow, as a generator that does no I/O.
 
-A flow ends `fail` only if none of its requests can have taken effect.
+It keeps the position and the names, sends the calls, and turns a missing value into an outcome.
+What the other statements mean is in `plan.statements.rules`, which a scenario follows too.
 """
 
 from collections.abc import Callable, Container, Generator, Sequence
@@ -8,32 +9,13 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import Any, NamedTuple
 
-from planc_runtime.clients.flows.flow_names import checkpoint
+from planc_runtime.clients.flows import flow_outcomes as outcomes
+from planc_runtime.clients.flows.flow_outcomes import with_extra
 from planc_runtime.clients.flows.flow_results import READ_ONLY
-from planc_runtime.clients.outcome import ACCEPTED, build_reply, class_of_unreadable
-from planc_runtime.clients.spec import (
-    Arguments,
-    BoundStep,
-    CallStep,
-    CheckStep,
-    DuringStep,
-    EndStep,
-    FlowSpec,
-    ForStep,
-    HeadStep,
-    LetStep,
-    OperationSpec,
-    PauseStep,
-    Scope,
-    Seconds,
-    UntilStep,
-    WhenStep,
-    WithinStep,
-)
-from planc_runtime.history.http_not_found import CREATING_VERBS
+from planc_runtime.clients.spec import Arguments, CallStep, FlowSpec, OperationSpec, Poll
+from planc_runtime.errors import CannotRun, Inconclusive, PlancError
 from planc_runtime.history.operation_kinds import (
     CHECKPOINTS,
-    EXPECT,
     MISSED_BLOCK,
     PASSED,
     RETRY_MARKS,
@@ -44,20 +26,41 @@ from planc_runtime.history.operation_kinds import (
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass
+from planc_runtime.plan.declarations.flows import (
+    POLL_INTERVAL,
+    FlowCall,
+    FlowDuring,
+    FlowEnd,
+    FlowExpect,
+    FlowFor,
+    FlowHead,
+    FlowLet,
+    FlowPick,
+    FlowStep,
+    FlowUntil,
+    FlowWait,
+    FlowWhen,
+    FlowWithin,
+)
+from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe, held_of
+from planc_runtime.plan.expressions.truth import is_true
+from planc_runtime.plan.statements import rules
+from planc_runtime.plan.statements.rules import ROUNDING, Rounds
 from planc_runtime.plan.values.cell_texts import named_arguments
+from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems, WrongType
 from planc_runtime.plan.values.nodeset import FilteredOut
-from planc_runtime.plan.values.scope import response_name
+from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_range_checks import GrowthCheck
-from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.scenario_facts import VALUE_FIELD
+lazy from planc_runtime.clients.flows.checkpoints import Checkpoint
+lazy from planc_runtime.plan.expressions.empty_lists import sees_items, vacuous_part
+lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 
 _CONTINUES = SUCCEEDED | {ReplyClass.REDIRECTED}
-_NO_KEY = (ReplyClass.NOT_FOUND, ReplyClass.ABSENT)
-_ACCEPTED = Reply(Outcome.UNKNOWN, error="202", error_class=ReplyClass.ACCEPTED)
 _UNREADABLE = (LookupError, TypeError, ValueError, ArithmeticError)
-_ROUND_PAUSE = 0.001
-"""Lets time pass and other clients run, even if a round of `repeat until` sends nothing."""
-_ROUNDING = 1e-6
+_MISTAKES = (WrongType, WrongItems)
+_LAST_LOOK = 0.1
+"""Seconds for the response to the request that a poll sends at its deadline."""
 
 
 class _Limit(NamedTuple):
@@ -79,7 +82,7 @@ def flow_steps(
 ) -> Steps:
     """Yield the actions of one run of a flow, and return its reply."""
     names = named_arguments(operation.parameters, args)
-    return FlowRun(operation, flow, names, clock).through(range(len(flow.steps)))
+    return FlowRun(operation, flow, names, clock).through(range(len(flow.declared.steps)))
 
 
 @dataclass(slots=True)
@@ -91,12 +94,14 @@ class FlowRun:
     names: dict[str, Any]
     clock: Callable[[], float]
     position: int = 0
+    _scope: Scope = field(init=False)
     _node: str | None = None
     _changed: bool = False
     _retry_marks: dict[str, bool] = field(default_factory=dict)
     _unconfirmed: Reply | None = None
-    _loop_times: dict[int, tuple[float, float]] = field(default_factory=dict)
-    """The end and the seconds of each running loop that has a time."""
+    _rounds: dict[int, Rounds] = field(default_factory=dict)
+    _watched_until: dict[int, float] = field(default_factory=dict)
+    """The end of each running `stays`."""
     _limits: tuple[_Limit, ...] = ()
     _growth: dict[str, GrowthCheck] = field(default_factory=dict)
     _passed: set[int] = field(default_factory=set)
@@ -106,51 +111,59 @@ class FlowRun:
     def through(self, positions: Container[int]) -> Steps:
         """Run until the flow stops, or its next step is not at one of these positions."""
         passed, saved, checkpoints = self._passed, {}, self.flow.checkpoints
-        previous = -1
+        steps, calls, previous = self.flow.declared.steps, self.flow.calls, -1
+        self._scope = self._scope_of(self.names)
         result: int | Reply
         while (position := self.position) in positions:
             # A loop is resumed from its beginning, so the jump to its next round saves nothing.
             if checkpoints and position in checkpoints and position > previous:
-                saved[position] = checkpoint(self.names)
-            if isinstance(step := self.flow.steps[position], CallStep):
-                result = yield from self._call(step)
-            elif isinstance(step, PauseStep):
-                result = yield from self._pause(step)
-            else:
-                if position < previous:
-                    yield from self._pause_between_rounds(step)
-                result = self._compute(step)
+                saved[position] = Checkpoint(dict(self.names))
+            step = steps[position]
+            try:
+                if position in calls:
+                    result = yield from self._call(calls[position])
+                elif isinstance(step, FlowWait):
+                    yield rules.length_of(step.seconds, self._scope, self.flow.rng)
+                    result = position + 1
+                else:
+                    if position < previous and (pause := self._pause_before_round()) is not None:
+                        yield pause
+                    result = self._compute(step)
+            except _MISTAKES as mistake:
+                raise _error_of_plan(mistake, step) from None
+            except _UNREADABLE as problem:
+                result = self._unreadable(problem, step)
             if self._limits:
                 result = self._unless_late(result)
             if isinstance(result, Reply):
-                reply = _with_extra(result, {STOPPED_AT: position})
+                reply = with_extra(result, {STOPPED_AT: position})
                 break
             passed.add(position)
             previous, self.position = position, result
         else:
-            reply = _completed(self.operation, self.names, self._node, self._unconfirmed)
+            reply = outcomes.completed(self.operation, self.names, self._node, self._unconfirmed)
         if self._retry_marks:
-            reply = _with_extra(reply, self._retry_marks)
+            reply = with_extra(reply, self._retry_marks)
         if vacuous := [[at, part] for at, part in self._vacuous.items() if part]:
-            reply = _with_extra(reply, {VACUOUS: vacuous})
+            reply = with_extra(reply, {VACUOUS: vacuous})
         if checkpoints is None:
             return reply
-        return _with_extra(reply, {PASSED: sorted(passed), CHECKPOINTS: list(saved.items())})
+        return with_extra(reply, {PASSED: sorted(passed), CHECKPOINTS: saved})
 
-    def _pause(self, step: PauseStep) -> Generator[Action, Any, int | Reply]:
-        try:
-            seconds = step.seconds(self.names)
-        except _UNREADABLE as problem:
-            return self._unreadable(problem, step.text)
-        yield seconds
-        return self.position + 1
+    def _scope_of(self, names: dict[str, Any]) -> Scope:
+        outer = self.flow.scope
+        return Scope(names, outer.view, strict_types=True, warn=outer.warn)
 
-    def _pause_between_rounds(self, head: BoundStep) -> Generator[Action, Any]:
-        if isinstance(head, UntilStep):
-            yield _ROUND_PAUSE
-        elif isinstance(head, DuringStep) and self.position in self._loop_times:
-            end, _ = self._loop_times[self.position]
-            yield max(0.0, min(head.every, end - self.clock()))
+    def _unreadable(self, problem: Exception, step: FlowStep) -> Reply:
+        match step:
+            case FlowCall():
+                return outcomes.unreadable(problem, step.operation, self._node)
+            case FlowWait():
+                return outcomes.unreadable(problem, describe(step.seconds), self._node)
+            case FlowLet() | FlowHead():
+                reply = outcomes.unreadable(problem, describe(step.value), self._node)
+                return with_extra(reply, {WITNESS: str(problem)})
+        raise problem
 
     def _unless_late(self, result: int | Reply) -> int | Reply:
         """Stop a flow that has missed the deadline of a block. A false `expect` says more."""
@@ -159,46 +172,41 @@ class FlowRun:
             self._limits = tuple(each for each in self._limits if result < each.exit)
         elif WITNESS in (result.extra or ()):
             return result
-        if self.clock() <= late.deadline + _ROUNDING:
+        if self.clock() <= late.deadline + ROUNDING:
             return result
         # The request that has stopped the flow may have taken effect.
         self._changed |= isinstance(result, Reply) and result.outcome is Outcome.UNKNOWN
-        reply = self._missed(f"a block did not end within {late.seconds:g} s")
-        return _with_extra(reply, {MISSED_BLOCK: late.head})
+        text = f"a block did not end within {late.seconds:g} s"
+        reply = outcomes.missed(text, self._node, self._changed)
+        return with_extra(reply, {MISSED_BLOCK: late.head})
 
-    def _missed(self, text: str) -> Reply:
-        outcome = Outcome.UNKNOWN if self._changed else Outcome.FAIL
-        return Reply(outcome, None, f"timeout: {text}", self._node, {}, ReplyClass.MISSED_DEADLINE)
+    # --- calls
 
     def _call(self, step: CallStep) -> Generator[Action, Any, int | Reply]:
-        operation = self.operation
-        try:
-            request = step, step.arguments(self.names)
-            times = step.poll and (step.poll.every(self.names), step.poll.within(self.names))
-        except _UNREADABLE as problem:
-            return self._unreadable(problem, step.operation)
-        is_error = False
+        operation, request = self.operation, (step, step.arguments(self.names))
         began = self.clock() if step.use.fields else 0.0
-        if times:
-            reply, held, effect = yield from _poll(request, *times, self.names, self.clock)
-            self._changed = self._changed or effect
+        if step.poll is not None:
+            within = rules.time_bound(step.poll.within, self._scope)
+            reply, held = yield from self._poll(request, step.poll, within)
             self._keep_retry_marks(reply)
             if not held:
-                return _gave_up(operation, step, times[1], reply, self._changed)
+                return outcomes.gave_up(operation, step, within, reply, self._changed)
             is_error = step.use.is_checked and reply.reply_class not in _CONTINUES
             self._unconfirmed = None
         else:
             reply = yield request
-            self._keep_retry_marks(reply)
+            if reply.extra:
+                self._keep_retry_marks(reply)
             is_error = reply.outcome is not Outcome.OK and reply.reply_class not in _CONTINUES
             if is_error and not step.use.goes_on_after(reply):
-                return _stopped(operation, step, reply, self._changed, first=not self.position)
+                is_first = not self.position
+                return outcomes.stopped(operation, step, reply, self._changed, first=is_first)
             if step.use.is_checked and (reply.outcome is Outcome.FAIL or not step.changes):
                 pass  # A check that has changed nothing says nothing about the flow's own effect.
             elif step.changes:
                 self._changed = True
                 self._unconfirmed = (
-                    _unconfirmed(reply, self.flow) if reply.fields or is_error else None
+                    outcomes.unconfirmed(reply, self.flow) if reply.fields or is_error else None
                 )
             elif step.name is not None and operation.verb in READ_ONLY:
                 # A response such as 304 has no value, which does not mean that the key has none.
@@ -206,205 +214,162 @@ class FlowRun:
         self._node = reply.node
         if step.name is not None:
             latency = self.clock() - began if step.use.fields else 0.0
-            self._assign(step.name, step.use.named(step.name, reply, latency, is_error=is_error))
+            self.names[step.name] = step.use.named(step.name, reply, latency, is_error=is_error)
         return self.position + 1
 
-    def _assign(self, name: str, value: Any) -> None:
-        # A flow that goes on from a checkpoint has the name's earlier response beside it.
-        self.names.pop(response_name(name), None)
-        self.names[name] = value
+    def _poll(
+        self, request: tuple[CallStep, Arguments], poll: Poll, within: float
+    ) -> Generator[Action, Any, tuple[Reply, bool]]:
+        """Return the last reply, and whether the condition held in time."""
+        step, deadline, had_items = request[0], self.clock() + within, False
+        while True:
+            sent = self.clock()
+            reply: Reply = yield request
+            self._changed |= step.changes and reply.outcome is not Outcome.FAIL
+            left = deadline - (now := self.clock())
+            # A flow cannot drop its request as a scenario does. Without a time, it asks just once.
+            if within and left < -_LAST_LOOK:
+                return reply, False
+            scope = self._scope_after(step, poll, reply, now - sent)
+            holds = scope is not None and _holds_yet(poll.until, scope)
+            is_final = holds
+            if poll.needs_items and scope is not None:
+                had_items = had_items or (not holds and sees_items(poll.until, scope))
+                is_final = holds and (had_items or not vacuous_part(poll.until, scope))
+            if is_final or left <= 0:
+                if had_items:
+                    # A list that has become empty, as a queue does, has been checked.
+                    self._vacuous[self.position + 1] = ""
+                return reply, holds
+            yield min(rules.time_bound(poll.every, self._scope), left)
+
+    def _scope_after(self, step: CallStep, poll: Poll, reply: Reply, took: float) -> Scope | None:
+        """Return the scope of a poll's condition, or None for an error that cannot meet it."""
+        is_heeded = reply.reply_class in _CONTINUES or reply.fields.get("status") in poll.statuses
+        if not (is_heeded or step.use.goes_on_after(reply)):
+            return None
+        visible = {VALUE_FIELD: reply.value, **reply.fields, **self.names}
+        if step.name is not None:
+            visible[step.name] = step.use.named(step.name, reply, took, is_error=not is_heeded)
+        return self._scope_of(visible)
 
     def _keep_retry_marks(self, reply: Reply) -> None:
-        if reply.extra:
-            self._retry_marks |= {mark: True for mark in RETRY_MARKS if mark in reply.extra}
+        self._retry_marks |= {mark: True for mark in RETRY_MARKS if mark in (reply.extra or ())}
 
-    def _compute(self, step: CheckStep | LetStep | HeadStep | EndStep) -> int | Reply:
-        following = self.position + 1
-        if isinstance(step, CheckStep):
-            if (values := step.violation(self.names)) is not None:
-                return _violated(step, values, self._node)
-            if step.vacuous_part and self._vacuous.get(self.position) != "":
-                self._vacuous[self.position] = step.vacuous_part(self.names)
-            return following
-        if isinstance(step, EndStep):
-            for name in step.names:
-                self.names.pop(name, None)
-                self.names.pop(response_name(name), None)
-            return step.next
+    # --- other statements
+
+    def _compute(self, step: FlowStep) -> int | Reply:
+        scope, following = self._scope, self.position + 1
+        match step:
+            case FlowExpect():
+                return self._check(step.condition)
+            case FlowLet():
+                value = rules.with_origin(held_of(step.value, scope), step.name, step.value, scope)
+                if step.name in self.names:
+                    self._growth.setdefault(step.name, GrowthCheck()).check(value.known)
+                self.names[step.name] = value
+            case FlowEnd():
+                for name in step.names:
+                    self.names.pop(name, None)
+                # Only a sample of a scenario reads these, and a long loop would collect many.
+                scope.replaced.clear()
+                return step.next
+            case FlowWhen():
+                return following if is_true(step.value, scope) else step.exit
+            case FlowFor():
+                return self._next_value(step)
+            case FlowUntil():
+                return self._next_round(step)
+            case FlowDuring():
+                return self._next_observation(step)
+            case FlowWithin():
+                seconds = rules.time_bound(step.value, scope)
+                self._limits += (_Limit(self.clock() + seconds, seconds, self.position, step.exit),)
+        return following
+
+    def _check(self, condition: Any) -> int | Reply:
         try:
-            match step:
-                case LetStep():
-                    value = step.value(self.names)
-                    if step.name in self.names:
-                        self._growth.setdefault(step.name, GrowthCheck()).check(value.known)
-                    self._assign(step.name, value)
-                    return following
-                case WhenStep():
-                    return following if step.holds(self.names) else step.exit
-                case ForStep():
-                    return self._next_value(step)
-                case UntilStep():
-                    return self._next_round(step)
-                case DuringStep():
-                    return self._next_observation(step)
-                case WithinStep():
-                    seconds = step.seconds(self.names)
-                    limit = _Limit(self.clock() + seconds, seconds, self.position, step.exit)
-                    self._limits += (limit,)
-                    return following
-        except _UNREADABLE as problem:
-            return _with_extra(self._unreadable(problem, step.text), {WITNESS: str(problem)})
+            values = None if is_true(condition, self._scope) else self._evidence(condition)
+        except _MISTAKES:
+            raise
+        except Missing as missing:
+            values = missing.message
+        if values is not None:
+            return outcomes.violated(describe(condition), values, self._node)
+        if self.flow.has_quantifier and self._vacuous.get(self.position) != "":
+            self._vacuous[self.position] = vacuous_part(condition, self._scope)
+        return self.position + 1
 
-    def _next_value(self, step: ForStep) -> int:
+    def _evidence(self, condition: Any) -> str:
+        if not isinstance(condition, Expr):
+            return "false"
+        return ", ".join(evidence_lines(condition, Scope(self.names, self._scope.view)))
+
+    def _next_value(self, step: FlowFor) -> int:
         # The progress is kept under a name that no plan can write, so that a checkpoint has it.
         progress = f"loop {self.position}"
-        values, index = self.names.pop(progress, None) or (step.values(self.names), 0)
-        if isinstance(values.items, FilteredOut):
-            self._passed.update(step.checks)
-        if index == len(values.items):
+        values, index = self.names.pop(progress, None) or (self._values_of(step), 0)
+        if isinstance(values, FilteredOut):
+            self._passed.update(self.flow.declared.checks_of_loop(self.position))
+        if index == len(values):
             return step.exit
         self.names[progress] = values, index + 1
         if step.name is not None:
-            self._assign(step.name, values.named(index))
+            item = values[index]
+            self.names[step.name] = item if type(item) is NamedValue else NamedValue(item)
         return self.position + 1
 
-    def _time_of_loop(self, duration: Seconds) -> tuple[float, float]:
-        if self.position not in self._loop_times:
-            seconds = duration(self.names)
-            self._loop_times[self.position] = self.clock() + seconds, seconds
-        return self._loop_times[self.position]
+    def _values_of(self, step: FlowFor) -> Sequence[Any]:
+        if isinstance(step, FlowPick):
+            return rules.picked(step.value, step.weights, self._scope, self.flow.rng)
+        if step.name is None:
+            return range(rules.repetitions(step.value, self._scope))
+        return rules.loop_values(step.value, self._scope)
 
-    def _next_round(self, step: UntilStep) -> int | Reply:
-        deadline, seconds = self._time_of_loop(step.within)
-        if _holds_yet(step.holds, self.names):
-            del self._loop_times[self.position]
+    def _pause_before_round(self) -> float | None:
+        if self.position in self._rounds:
+            return self._rounds[self.position].pause()
+        if self.position in self._watched_until:
+            return max(0.0, min(POLL_INTERVAL, self._watched_until[self.position] - self.clock()))
+        return None
+
+    def _next_round(self, step: FlowUntil) -> int | Reply:
+        rounds = self._rounds.pop(self.position, None)
+        rounds = rounds or Rounds(rules.time_bound(step.within, self._scope), self.clock)
+        if _holds_yet(step.value, self._scope):
             return step.exit
-        if self.clock() < deadline:
+        if rounds.begin_next():
+            self._rounds[self.position] = rounds
             return self.position + 1
-        return self._missed(f"`{step.text}` did not hold within {seconds:g} s")
+        text = f"`{describe(step.value)}` did not hold within {rounds.seconds:g} s"
+        return outcomes.missed(text, self._node, self._changed)
 
-    def _next_observation(self, step: DuringStep) -> int:
+    def _next_observation(self, step: FlowDuring) -> int:
         """The round that begins when the time is over is the last one."""
-        end, seconds = self._time_of_loop(step.seconds)
+        if (end := self._watched_until.pop(self.position, None)) is None:
+            end = self.clock() + rules.length_of(step.value, self._scope)
         if end == -inf:
-            del self._loop_times[self.position]
             return step.exit
-        if self.clock() >= end - _ROUNDING:
-            self._loop_times[self.position] = -inf, seconds
+        self._watched_until[self.position] = -inf if self.clock() >= end - ROUNDING else end
         return self.position + 1
 
-    def _unreadable(self, problem: Exception, reader: str) -> Reply:
-        error = f"cannot read the answer: {problem}, for `{reader}`"
-        return Reply(Outcome.UNKNOWN, None, error, self._node, {}, class_of_unreadable(problem))
 
-
-def _with_extra(reply: Reply, extra: dict[str, Any]) -> Reply:
-    reply.extra = {**(reply.extra or {}), **extra}
-    return reply
-
-
-def _violated(step: CheckStep, values: str, node: str | None) -> Reply:
-    error, extra = (
-        f"expectation failed: {step.text}: {values}",
-        {EXPECT: step.text, WITNESS: values},
-    )
-    return Reply(Outcome.UNKNOWN, None, error, node, {}, ReplyClass.VIOLATED, extra)
-
-
-def _unconfirmed(reply: Reply, flow: FlowSpec) -> Reply | None:
-    """Return a reply if it does not prove that its request has taken effect."""
-    if reply.outcome is not Outcome.OK:
-        return reply
-    return _ACCEPTED if reply.fields.get("status") == ACCEPTED and not flow.accepts_202 else None
-
-
-def _poll(
-    request: tuple[CallStep, Arguments],
-    every: float,
-    within: float,
-    names: Scope,
-    clock: Callable[[], float],
-) -> Generator[Action, Any, tuple[Reply, bool, bool]]:
-    """Return the last reply, whether the condition held, and whether data may have changed."""
-    step, deadline, changed = request[0], clock() + within, False
-    poll = step.poll
-    assert poll is not None
-    while True:
-        sent = clock()
-        reply: Reply = yield request
-        changed = changed or (step.changes and reply.outcome is not Outcome.FAIL)
-        status = reply.fields.get("status")
-        is_heeded = reply.reply_class in _CONTINUES or status in poll.statuses
-        if is_heeded or step.use.goes_on_after(reply):
-            visible = {VALUE_FIELD: reply.value, **reply.fields, **names}
-            if step.name is not None:
-                latency = clock() - sent
-                visible[step.name] = step.use.named(
-                    step.name, reply, latency, is_error=not is_heeded
-                )
-                visible.pop(response_name(step.name), None)
-            if _holds_yet(poll.until, visible):
-                return reply, True, changed
-        if (left := deadline - clock()) <= 0:
-            return reply, False, changed
-        yield min(every, left)
-
-
-def _holds_yet(condition: Callable[[Scope], bool], names: Scope) -> bool:
+def _holds_yet(condition: Any, scope: Scope) -> bool:
     try:
-        return condition(names)
+        return is_true(condition, scope)
+    except _MISTAKES:
+        raise
     except _UNREADABLE:
         return False  # A pending result often lacks the fields of a finished one.
 
 
-def _gave_up(
-    operation: OperationSpec, step: CallStep, within: float, last: Reply, changed: bool
-) -> Reply:
-    error = f"timeout: `{step.operation}` did not meet its condition within {within:g} s"
-    error += f" (last error: {last.error})" if last.error else ""
-    found = ReplyClass.MISSED_DEADLINE
-    is_missing = (last.error_class or last.reply_class) in _NO_KEY
-    if is_missing and operation.verb == "read" and _concerns_key(operation, step):
-        found = ReplyClass.NEVER_FOUND
-    outcome = Outcome.UNKNOWN if changed else Outcome.FAIL
-    return Reply(outcome, error=error, node=last.node, error_class=found)
-
-
-def _stopped(
-    operation: OperationSpec, step: CallStep, reply: Reply, changed: bool, *, first: bool
-) -> Reply:
-    """Return the reply of a flow that a request has stopped. It has the class of that request."""
-    found = reply.reply_class
-    bare = first and found is not ReplyClass.NOT_FOUND
-    error = reply.error if bare else f"{reply.error}: in `{step.operation}`"
-    if found is ReplyClass.NOT_FOUND and not _can_be_absent(operation, step, changed):
-        found = ReplyClass.DENIED
-    outcome = Outcome.UNKNOWN if changed else reply.outcome
-    return Reply(outcome, None, error, reply.node, reply.fields, found, reply.extra)
-
-
-def _can_be_absent(operation: OperationSpec, step: CallStep, changed: bool) -> bool:
-    """Return whether a step that found nothing can mean that the flow's key does not exist."""
-    if not _concerns_key(operation, step):
-        return False
-    if operation.verb in CREATING_VERBS:
-        return step.changes
-    # Any other flow that misses something after a change has probably lost its own data.
-    return operation.verb in VERBS or not changed
-
-
-def _concerns_key(operation: OperationSpec, step: CallStep) -> bool:
-    return step.has_arguments or not operation.parameters
-
-
-def _completed(
-    operation: OperationSpec, names: Scope, node: str | None, unconfirmed: Reply | None
-) -> Reply:
-    reply = build_reply(operation, Outcome.OK, names, {})
-    reply.node = node
-    if unconfirmed and reply.outcome is Outcome.OK and operation.verb in VERBS:
-        found = unconfirmed.reply_class
-        if found is not ReplyClass.ACCEPTED or operation.verb != "enqueue":
-            reply.outcome, reply.error = Outcome.UNKNOWN, unconfirmed.error
-            reply.error_class = found
-    return reply
+def _error_of_plan(mistake: WrongType | WrongItems, step: FlowStep) -> PlancError:
+    """A mistake ends the scenario. If it only stopped the flow, it would count as an error."""
+    error: PlancError
+    if isinstance(mistake, WrongItems):
+        error = CannotRun(mistake.as_error_of_plan, help=mistake.help)
+    else:
+        error = Inconclusive(f"the plan has a mistake in a flow: {mistake.message}")
+    if isinstance(step, FlowCall | FlowExpect | FlowUntil | FlowWithin):
+        error.location = step.location
+    return error

@@ -10,7 +10,7 @@ from typing import Any
 from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.clients.flows.flow_steps import FlowRun
 from planc_runtime.clients.outcome import ACCEPTED
-from planc_runtime.clients.spec import CallStep, ClientSpec, FlowSpec
+from planc_runtime.clients.spec import ClientSpec, FlowSpec
 from planc_runtime.engine.clients.sent_operations import is_read, is_unauthorized
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import (
@@ -22,6 +22,7 @@ from planc_runtime.history.operation_kinds import (
     kind_of,
 )
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.declarations.entities import Client, Workload
 from planc_runtime.plan.declarations.flows import Flow, FlowCall, FlowExpect, FlowStep, FlowUntil
@@ -101,16 +102,16 @@ class Remainder:
         now: Callable[[], float],
     ) -> Miss | None:
         """Run each step once, with the values that a flow had bound."""
-        names, spec = self._bound(flow, history), client.operations[self.name]
+        spec = client.operations[self.name]
         assert spec.flow is not None
-        once = [
-            replace(e, poll=replace(e.poll, within=lambda _: 0.0))
-            if isinstance(e, CallStep) and e.poll
-            else e
-            for e in spec.flow.steps
-        ]
+        names = self._bound(flow, history, spec.flow)
+        calls = {
+            at: replace(each, poll=replace(each.poll, within=0.0)) if each.poll else each
+            for at, each in spec.flow.calls.items()
+        }
+        once = replace(spec.flow, calls=calls, checkpoints=None)
         spec = replace(spec, parameters=tuple(names), returns=None)
-        steps = FlowRun(spec, FlowSpec(tuple(once)), names, now, self.start).through(self.positions)
+        steps = FlowRun(spec, once, names, now, self.start).through(self.positions)
         last: Reply | None = None
         asked = ""
         while True:
@@ -130,22 +131,24 @@ class Remainder:
         parameters = self.workload.client.operations[self.name].parameters
         return dict(zip(parameters, flow.args, strict=True))
 
-    def _bound(self, flow: Operation, history: Sequence[Operation]) -> dict[str, Any]:
+    def _bound(
+        self, flow: Operation, history: Sequence[Operation], spec: FlowSpec
+    ) -> dict[str, Any]:
         """Return the names that a flow had bound before these steps."""
         if not self.declared.is_plain:
-            return dict(dict(flow.extra[CHECKPOINTS])[self.start])
+            return dict(flow.extra[CHECKPOINTS][self.start].names)
         names, requests = self._parameters(flow), requests_of(flow, history)
         value = None
-        earlier = self.declared.steps[: self.start]
-        for step in (each for each in earlier if isinstance(each, FlowCall)):
+        for step in (each for at, each in spec.calls.items() if at < self.start):
             # A poll also takes the requests of later steps that repeat it, which share its value.
             if requests and requests[0].f == step.operation:
                 same = [(o.f, o.args) == (step.operation, requests[0].args) for o in requests]
-                count = 1 if step.until is None else [*same, False].index(False)
+                count = 1 if step.poll is None else [*same, False].index(False)
                 value = next((o.value for o in reversed(requests[:count]) if o.succeeded), None)
                 del requests[:count]
             if step.name is not None:
-                names[step.name] = value
+                reply = Reply(Outcome.OK, value)
+                names[step.name] = step.use.named(step.name, reply, 0.0, is_error=False)
         return names
 
 

@@ -38,7 +38,6 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.faults.target_resolver import drawn
 from planc_runtime.history.spilled_values import SPILL_SIZE, SpilledRecord, spilled
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.exact_json import json_text
@@ -46,6 +45,7 @@ from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.declarations.entities import Forwarding, Mock, MockReply, MockRoute
 from planc_runtime.plan.expressions.expr import value_of
+from planc_runtime.plan.statements.expectations import drawn
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.instants import Instant
 from planc_runtime.plan.values.nodeset import Requests

@@ -12,7 +12,7 @@ from planc_runtime.plan.expressions.expr import describe, value_of
 from planc_runtime.plan.expressions.written_cells import inserted_text
 from planc_runtime.plan.functions.builtin_functions import Peers
 from planc_runtime.plan.statements.expectations import settled
-from planc_runtime.plan.values.ranges import Range
+from planc_runtime.plan.values.ranges import require_single
 from planc_runtime.plan.values.scope import Scope
 lazy from planc_runtime.plan.expressions.command_arguments import EachArgument
 
@@ -106,8 +106,5 @@ def plain(thing: Any, scope: Scope) -> Any:
 
 def number(thing: Any, scope: Scope | None = None) -> float:
     """Evaluate a numeric expression."""
-    if isinstance(found := value_of(thing, scope or Scope()), Range):
-        # The compiler accepts it, because the other scenarios of such a plan can run.
-        message = f"a single value is needed in place of the range {found}"
-        raise CannotRun(message, help="write one of its values")
+    require_single(found := value_of(thing, scope or Scope()))
     return float(found)

@@ -20,10 +20,8 @@ from planc_runtime.errors import CannotRun, Inconclusive, Overloaded, PlancError
 from planc_runtime.faults.active_fault_registry import DEADLINES
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.statements.rules import ROUNDING
 from planc_vocabulary.faults import FREEZING, HEALED_BY_START
-
-_ROUNDING = 1e-6
-"""Seconds that absorb the rounding errors in a sum of waits that just meets its deadline."""
 
 
 @dataclass(eq=False, slots=True)
@@ -72,7 +70,7 @@ class BlockDeadline:
         """Interrupt a block at the deadline. Raises StepFailed, or Inconclusive if it is unfair."""
         has_run_lines = False
         try:
-            async with asyncio.timeout(self.seconds + _ROUNDING) as limit:
+            async with asyncio.timeout(self.seconds + ROUNDING) as limit:
                 with self._hearing_of_starts():
                     with DEADLINES.set((*DEADLINES.get(), self)):
                         yield
@@ -85,7 +83,7 @@ class BlockDeadline:
             self._is_open = False
             unready = [node for node, probe in self._probes.items() if probe.cancel()]
         # Work that never waits cannot be interrupted.
-        if limit.expired() or self.now() > self.end + _ROUNDING:
+        if limit.expired() or self.now() > self.end + ROUNDING:
             raise self._located(self._miss(unready if has_run_lines else []))
 
     @contextmanager

@@ -1,7 +1,7 @@
 """The meaning of variables, branches, loops and invariants.
 
 The body of a scenario and the actions of its blocks both use this class, so that a line means the
-same in either place.
+same in either place. The rules that a flow shares with them are in `plan.statements.rules`.
 """
 
 import asyncio
@@ -29,14 +29,10 @@ from planc_runtime.plan.statements.actions import At, Step
 from planc_runtime.plan.statements.expectations import judges_load
 from planc_runtime.plan.statements.status_reads import status_reads
 from planc_runtime.plan.statements.variables import Assignment
-from planc_runtime.plan.values.value_range_checks import check_limit
-from planc_vocabulary import limits
 lazy from planc_runtime.engine.statements.block_deadline import BlockDeadline
 lazy from planc_runtime.plan.expressions.call_results import of_several_nodes
 lazy from planc_runtime.plan.expressions.truth import is_true
-
-_SHORTEST_ROUND = 0.001
-"""Seconds that a round of `repeat until` takes at least, so that simulated time reaches its end."""
+lazy from planc_runtime.plan.statements.rules import Rounds, time_bound
 
 
 class RunningTimeline(Protocol):
@@ -163,7 +159,7 @@ class ControlFlow:
 
     async def _deadline(self, within: Any) -> float:
         await self.context.prepare(within)
-        seconds = check_limit(limits.TIME_BOUND, number(within, self.context.scope()))
+        seconds = time_bound(within, self.context.scope())
         self.context.allow_time(seconds)
         return seconds
 
@@ -171,20 +167,18 @@ class ControlFlow:
         self, condition: Any, within: Any, location: SourceLocation | None
     ) -> AsyncIterator[int]:
         """Yield until a condition holds. Raises StepFailed if it is false after its time."""
-        seconds = await self._deadline(within)
-        clock = self.context.now
-        since = clock()
+        rounds = Rounds(await self._deadline(within), self.context.now)
         for count in itertools.count():
-            last = await self._sample(condition, since)
+            last = await self._sample(condition, rounds.since)
             if last.holds:
                 self.recorder.pending.loop(location, f"repeat until {describe(condition)}", count)
                 return
-            if (began := clock()) >= since + seconds or last.is_type_error:
-                error = self.conditions.load_expired(last, seconds, since, "")
+            if not rounds.begin_next() or last.is_type_error:
+                error = self.conditions.load_expired(last, rounds.seconds, rounds.since, "")
                 error.follows_a_round = count > 0
                 raise error
             yield count
-            await asyncio.sleep(max(0.0, began + _SHORTEST_ROUND - clock()))
+            await asyncio.sleep(rounds.pause())
 
     async def _sample(self, condition: Any, since: float) -> Sample:
         await self.steps.claims.settle()

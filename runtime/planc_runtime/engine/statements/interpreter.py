@@ -38,7 +38,7 @@ from planc_runtime.plan.declarations.entities import (
     Workload,
 )
 from planc_runtime.plan.declarations.requests import NOTHING
-from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe, value_of
+from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
 from planc_runtime.plan.statements.actions import Action, Pick, Step, Weighted
 from planc_runtime.plan.statements.variables import Variable
@@ -49,6 +49,7 @@ from planc_vocabulary import limits
 from planc_vocabulary.scenario_facts import Feature
 lazy from planc_runtime.engine.statements.titled_parts import running_part
 lazy from planc_runtime.plan.statements.overlaps import BlockEntry, ExploreTogether
+lazy from planc_runtime.plan.statements.rules import repetitions
 
 NODES_START = "the nodes start after the fault"
 
@@ -305,10 +306,7 @@ class Interpreter:
         return await self._flow.when(condition)
 
     def times(self, n: Any) -> Iterator[int]:
-        location, count = (
-            caller_location(),
-            check_limit(limits.REPEATS, int(value_of(n, self._context.scope()))),
-        )
+        location, count = caller_location(), repetitions(n, self._context.scope())
         self._recorder.pending.loop(location, self._loop_text(location), count)
         return self._steps.rounds(count)
 

@@ -49,7 +49,6 @@ from planc_runtime.engine.summary.load_errors import windows_of_race_errors
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.errors import UserCodeFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.faults.target_resolver import drawn
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.interfaces.exchange import RequestFailed, examples_in
@@ -67,8 +66,6 @@ from planc_runtime.plan.statements.expectations import (
     NoLogLine,
     judges_load,
 )
-from planc_runtime.plan.values.value_range_checks import check_limit
-from planc_vocabulary import limits
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 lazy from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
@@ -81,6 +78,7 @@ lazy from planc_runtime.plan.expressions.call_results import (
     UnsentResult,
     of_several_nodes,
 )
+lazy from planc_runtime.plan.statements.rules import length_of, time_bound
 
 
 class _Expectation(NamedTuple):
@@ -197,8 +195,8 @@ class StepRunner:
         await self.claims.settle()
         rng = self._context.rng("wait", next(self._waits))
         await self._context.prepare(seconds)
-        length = number(drawn(value_of(seconds, self._context.scope()), rng))
-        self._context.allow_time(check_limit(limits.DURATION, length))
+        length = length_of(seconds, self._context.scope(), rng)
+        self._context.allow_time(length)
         await asyncio.sleep(length)
 
     def mark(self, name: Any) -> None:
@@ -278,7 +276,7 @@ class StepRunner:
         if judges_load(condition):
             self._context.view.require_declared_load()
         await self._context.prepare(within)
-        seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
+        seconds = time_bound(within, self._context.scope())
         self._context.allow_time(seconds)
         await self.claims.settle()
         self.late_effects.note_calls_in(condition)
@@ -314,7 +312,7 @@ class StepRunner:
         if self._conditions.leaves_out(condition):
             return
         await self._context.prepare(within)
-        seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
+        seconds = time_bound(within, self._context.scope())
         self._context.allow_time(seconds)
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
         part = self._recorder.part
@@ -346,7 +344,7 @@ class StepRunner:
             return
         await self.starting.wait_for(condition)
         await self._context.prepare(seconds)
-        length = check_limit(limits.DURATION, number(seconds, self._context.scope()))
+        length = length_of(seconds, self._context.scope())
         self._context.allow_time(length)
 
         def record(claim: Observed) -> None:

@@ -15,27 +15,20 @@ from planc_runtime.plan.expressions.expr import (
     ErrorExpr,
     Expr,
     NamedValue,
-    cell_texts_of,
     describe,
-    evaluate,
     held_of,
     prefetch,
-    require_complete,
     subexpressions,
     value_of,
 )
 from planc_runtime.plan.expressions.node_targets import AnyOf, InRole, NodeGroup, OneNode
-from planc_runtime.plan.expressions.type_errors import Source, source_of
-from planc_runtime.plan.expressions.written_cells import with_texts
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.variables import Argument, Variable
-from planc_runtime.plan.values.cell_texts import texts_at
 from planc_runtime.plan.values.evaluation_errors import Missing, Undecided, WrongItems, WrongType
 from planc_runtime.plan.values.nodeset import NodeSet, NodeView
 from planc_runtime.plan.values.scope import Scope
 lazy from planc_runtime.plan.expressions.call_results import quotes_in
-lazy from planc_runtime.plan.expressions.loop_items import loop_items
-lazy from planc_runtime.plan.expressions.named_values import with_origin
+lazy from planc_runtime.plan.statements.rules import loop_values, with_origin
 
 
 @dataclass(slots=True)
@@ -76,15 +69,10 @@ class ValueEvaluator:
         await self.context.refresh(values)
         with self.context.executing(describe(values)):
             scope = self.scope()
-            found = await evaluate(values, scope)
-            require_complete(found, values, scope)
-            items = loop_items(found)
+            await prefetch(values, scope)
+            items = loop_values(values, scope)
             self._check_counts(values, location)
-            if items and (source := source_of(values, scope)) is not Source.PLAN:
-                return _with_source(items, source)
-            if not (texts := cell_texts_of(values, scope)):
-                return items
-            return [with_texts(each, texts_at(texts, at)) for at, each in enumerate(items)]
+            return items
 
     async def arguments(self, given: Sequence[Any], location: SourceLocation | None) -> list[Any]:
         """Return the arguments of a named block with the values that they have now."""
@@ -153,13 +141,6 @@ def _named(name: str, value: Any, scope: Scope) -> NamedValue:
         raise
     except Missing as missing:
         raise RequestFailed(f"{describe(value)} has no value: {missing}", *quotes) from None
-
-
-def _with_source(items: Sequence[Any], source: Source) -> list[Any]:
-    """Let the name of a loop know that the system has chosen the types of its values."""
-    return [
-        each if isinstance(each, NodeSet) else NamedValue(each, source=source) for each in items
-    ]
 
 
 def _nodes_among(arguments: Sequence[Any], scope: Scope) -> tuple[NodeView, ...]:

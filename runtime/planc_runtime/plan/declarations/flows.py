@@ -132,9 +132,20 @@ class Flow:
         """Whether its requests show which steps a flow has run, and the values of all its names."""
         return not any(
             isinstance(each, FlowLet | FlowHead)
-            or (isinstance(each, FlowCall) and each.reads_response)
+            or (isinstance(each, FlowCall) and self._may_read_response(each))
             for each in self.steps
         )
+
+    def _may_read_response(self, call: FlowCall) -> bool:
+        """The compiler lists the fields behind a call's own name, but not those behind a list."""
+        owners = (owner for owner, _ in self._reads_of(call))
+        return call.reads_response or not all(isinstance(each, Var) for each in owners)
+
+    def is_eventually(self, poll: FlowCall) -> bool:
+        """Return whether a poll ends with an `expect` on its last response."""
+        at = self.steps.index(poll) + 1
+        checks = [e.condition for e in self.steps[at : at + 1] if isinstance(e, FlowExpect)]
+        return poll.is_checked and poll.name in self.sources(checks)
 
     def expressions(self) -> Iterator[Any]:
         """Yield the values and the conditions of its steps, and the arguments of its calls."""
@@ -149,16 +160,17 @@ class Flow:
 
     def fields_read_of(self, call: FlowCall) -> set[str]:
         """Return the fields that it may read of a call's result, also in a list or a later name."""
+        return {name for _, name in self._reads_of(call)}
+
+    def _reads_of(self, call: FlowCall) -> Iterator[tuple[Any, str]]:
+        """Yield each expression that may hold a call's result, with a field that is read of it."""
         if call.name is None or call.is_checked:
-            return set()
-        parts = (part for each in self.expressions() for part in subexpressions(each))
-        found = set[str]()
-        for part in parts:
+            return
+        for part in (part for each in self.expressions() for part in subexpressions(each)):
             match part:
                 case Field(owner=owner, key=str(name)) | SortedBy(records=owner, by=name):
                     if self._may_hold(owner, call.name):
-                        found.add(name)
-        return found
+                        yield owner, name
 
     def _may_hold(self, owner: Any, name: str) -> bool:
         if isinstance(owner, Var) and owner.name == name:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
+from random import Random
 from typing import Any, Literal, Protocol, SupportsFloat, cast
 
 from planc_runtime.history.windows import (
@@ -25,6 +26,7 @@ from planc_runtime.plan.expressions.expr import (
 )
 from planc_runtime.plan.expressions.type_errors import Source, source_of
 from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 lazy from planc_runtime.plan.expressions.sent_requests import RequestCollector
@@ -59,6 +61,13 @@ def settled(value: Any) -> Any:
     if type(value) is dict:
         return {key: settled(each) for key, each in value.items()}
     return [settled(each) for each in value] if type(value) is list else value
+
+
+def drawn(amount: Any, rng: Random) -> Any:
+    """Return a parameter, drawing it at random if it is a range."""
+    if isinstance(amount, Range):
+        return rng.uniform(settled(amount.low), settled(amount.high))
+    return settled(amount)
 
 
 class RunExpectation(Expr):

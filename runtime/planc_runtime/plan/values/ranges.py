@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass
 
+from planc_runtime.errors import CannotRun
 from planc_runtime.plan.values.value_formatting import show
 
 
@@ -21,3 +22,11 @@ class Range:
 
     def __repr__(self) -> str:
         return f"{show(self.low)}..{show(self.high)}"
+
+
+def require_single(amount: object) -> None:
+    """Raise CannotRun for a range in a place that cannot draw from it."""
+    if isinstance(amount, Range):
+        # The compiler accepts it, because the other scenarios of such a plan can run.
+        message = f"a single value is needed in place of the range {amount}"
+        raise CannotRun(message, help="write one of its values")

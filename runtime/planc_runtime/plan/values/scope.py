@@ -19,7 +19,7 @@ RECENT_INDEXES: dict[Any, Any] = {}
 
 
 def response_name(name: str) -> str:
-    """Return the name under which a poll or a checkpoint has the response of a `let`."""
+    """Return the name under which a poll has the response of a `let`."""
     return f"response of {name}"
 
 
