@@ -3,6 +3,7 @@ version.
 """
 
 import json
+from collections.abc import Container, Iterator
 from enum import StrEnum
 from pathlib import Path
 from typing import Any, ClassVar
@@ -59,11 +60,22 @@ def write_record(path: Path, record: Record, exclude: set[str] | None = None) ->
     write_atomically(path, record.model_dump_json(indent=2, by_alias=True, exclude=exclude) + "\n")
 
 
-def build_validators(base: type[Record] = Record) -> None:
-    """Compile all imported record types now, so that forked processes do not each repeat it."""
+def build_validators(names: Container[str] | None = None) -> None:
+    """Compile some imported record types, or all, so that forked processes do not repeat it."""
+    for kind in _record_types():
+        if names is None or kind.__name__ in names:
+            kind.model_rebuild()
+
+
+def built_validators() -> set[str]:
+    """Return the names of the record types that this process has compiled."""
+    return {kind.__name__ for kind in _record_types() if kind.__pydantic_complete__}
+
+
+def _record_types(base: type[Record] = Record) -> Iterator[type[Record]]:
     for kind in base.__subclasses__():
-        kind.model_rebuild()
-        build_validators(kind)
+        yield kind
+        yield from _record_types(kind)
 
 
 def _printable(value: Any) -> Any:

@@ -26,6 +26,7 @@ def _parser() -> argparse.ArgumentParser:
     add = parser.add_argument
     add("--seed", type=int, default=1)
     add("--pairs", type=int, default=500, metavar="N", help="on sim")
+    add("--skip", type=int, default=0, metavar="N", help="resume after the first N of these")
     add("--real-time", type=int, default=0, metavar="N", help="further pairs, on local")
     add("--replay", action="append", metavar="PAIR", help="run and write only this pair")
     add("--planc", type=Path, metavar="PROGRAM", help="test another installation")
@@ -40,7 +41,7 @@ def main() -> int:
     parser = _parser()
     chosen = parser.parse_args()
     pairs = [pair_named(name, chosen.seed) for name in chosen.replay or ()] or [
-        *itertools.islice(draw(chosen.seed, chosen.patterns), chosen.pairs),
+        *itertools.islice(draw(chosen.seed, chosen.patterns), chosen.skip, chosen.pairs),
         *itertools.islice(draw(chosen.seed, chosen.patterns, real_time=True), chosen.real_time),
     ]
     if not pairs:
@@ -51,6 +52,8 @@ def main() -> int:
         batches = pool.map(runner.outcomes, itertools.batched(pairs, BATCH, strict=False))
         for outcome in itertools.chain.from_iterable(batches):
             outcomes.append(outcome)
+            if len(outcomes) % BATCH == 0:
+                print(f"{chosen.skip + len(outcomes)} pairs are done", file=sys.stderr)
             if outcome.is_violation or chosen.replay:
                 save(outcome, folder)
             if outcome.is_violation or chosen.replay or chosen.verbose:

@@ -26,6 +26,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.interfaces.backend import Backend, RunsInFork, Settings
 from planc_runtime.plan.expressions.project_root import ProjectRoot
+from planc_runtime.results.json_record import build_validators, built_validators
 from planc_runtime.results.known_secrets import SECRETS, KnownSecrets
 from planc_vocabulary.phrases import CutLists
 
@@ -36,6 +37,8 @@ type Execution = Callable[[ScenarioConfig, Settings], FinishedRun]
 
 _wanted: list[str] = []
 """The modules that the last fork had to import, and that the next one should find loaded."""
+_wanted_records: set[str] = set()
+"""The same for the record types that it had to compile."""
 
 
 class _Learned(NamedTuple):
@@ -44,6 +47,7 @@ class _Learned(NamedTuple):
     secrets: KnownSecrets
     whole_lists: dict[str, str]
     modules: list[str]
+    records: set[str]
     fallback: TriggerFallback | None
 
 
@@ -51,7 +55,7 @@ def run_isolated(
     execute: Execution, config: ScenarioConfig, settings: Settings, backend: Backend
 ) -> FinishedRun:
     """Return or raise what `execute` does. Raises NotIsolated or BeginAgain."""
-    _import_wanted()
+    _load_wanted()
     is_harmless: Callable[[str], bool] = sys.stdlib_module_names.__contains__
     if isinstance(backend, RunsInFork):
         backend.warm_up()
@@ -98,7 +102,7 @@ def _run(
             return execute(config, settings)
     finally:
         modules = [name for name in list(sys.modules) if name not in loaded and _is_common(name)]
-        in_parent(learn, _Learned(SECRETS, cut.whole, modules, config.fallback))
+        in_parent(learn, _Learned(SECRETS, cut.whole, modules, built_validators(), config.fallback))
         if Entered.view is not None:
             Entered.view.keep_bytecode()
 
@@ -108,6 +112,7 @@ def _learn(config: ScenarioConfig, learned: _Learned) -> None:
     for short, whole in learned.whole_lists.items():
         CutLists.note(short, whole)
     _wanted.extend(learned.modules)
+    _wanted_records.update(learned.records)
     if config.fallback is not None and learned.fallback is not None:
         config.fallback.misses = learned.fallback.misses
 
@@ -118,7 +123,8 @@ def _is_common(module: str) -> bool:
     return package in OWN_PACKAGES or package in sys.stdlib_module_names
 
 
-def _import_wanted() -> None:
+def _load_wanted() -> None:
     while _wanted:
         with suppress(Exception):
             importlib.import_module(_wanted.pop())
+    build_validators(_wanted_records)
