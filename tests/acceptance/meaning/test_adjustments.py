@@ -49,6 +49,31 @@ scenario "the others keep the originals" {
   expect n1.status.count == 0
 }
 """
+ADDED = """\
+plan "Counters" { stress off }
+use "counters.plan"
+allow covers-nothing "It tests the language."
+client bare { total() GET "/status" }
+scenario "a run" {
+  client api { twice() POST "/add/2" }
+  run calm with operations 3, mix twice 100%
+  expect n1.status.count == 6
+}
+scenario "a workload" {
+  client api { twice() POST "/add/2" }
+  workload calm {
+    operations 3
+    mix        twice 100%
+  }
+  run calm
+  expect n1.status.count == 6
+}
+scenario "a client without a workload" {
+  client bare { twice() POST "/add/2" }
+  run bare on n1 with operations 3, mix twice 100%
+  expect n1.status.count == 6
+}
+"""
 
 
 def project_with(root: Path, plan: str) -> Path:
@@ -81,6 +106,10 @@ def test_each_configuration_has_its_own_result(tmp_path: Path) -> None:
 
 def test_parameters_reach_the_declarations_of_their_scenario(tmp_path: Path) -> None:
     assert list(results(project_with(tmp_path, ADJUSTED)).values()) == [True] * 3
+
+
+def test_a_mix_can_name_an_operation_that_its_scenario_adds(tmp_path: Path) -> None:
+    assert list(results(project_with(tmp_path, ADDED)).values()) == [True] * 3
 
 
 @pytest.mark.parametrize("plan", [CONFIGURED, ADJUSTED], ids=["configured", "adjusted"])

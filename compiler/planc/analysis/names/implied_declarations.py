@@ -237,14 +237,17 @@ def _named_target(load: str, tree: n.Node, file: FileSymbols) -> _Clusters:
     return found
 
 
-def _named_mix(client: str, tree: n.Node) -> list[n.Mix]:
+def _named_mix(client: Symbol, name: str, tree: n.Node) -> list[n.Mix]:
     """Return the first `mix` after `with`, if each `run` of a client has one.
 
-    No run then sends all operations, so they need not all suit a workload.
+    No run then sends all operations, so they need not all suit a workload. An operation that only
+    a scenario adds to the client is not known here.
     """
-    runs = _runs_of(client, tree)
+    runs = _runs_of(name, tree)
     mixes = [[each for each in run.settings if isinstance(each, n.Mix)] for run in runs]
-    return mixes[0][:1] if all(mixes) else []
+    known = {each.name.id for each in walk(client.node) if isinstance(each, n.Operation)}
+    usable = [*each for each in mixes if each and known >= {e.id for e, _ in each[0].parts}]
+    return usable[:1] if all(mixes) else []
 
 
 def _runs_of(load: str, tree: n.Node) -> list[n.Run]:
@@ -276,7 +279,7 @@ def _workload_of(client: Symbol, name: n.Name, file: FileSymbols, tree: n.File) 
     if inherited and _still_applies(inherited, targets, file):
         return inherited
     cluster = n.Name(span, next(iter(targets), ""))
-    lines = (n.Setting(span, "client", (name,)), *_named_mix(name.id, tree))
+    lines = (n.Setting(span, "client", (name,)), *_named_mix(client, name.id, tree))
     node = n.Workload(span, name, cluster, lines)
     label = shared_label(name.id, "workload")
     # The history tells workloads apart by their names, so `a.kv` and `b.kv` need different ones.

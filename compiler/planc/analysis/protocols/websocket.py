@@ -20,5 +20,6 @@ def resolve(node: n.HttpCall, context: RequestContext) -> m.HttpCall:
         or (node.method == "SEND" and not (node.json or node.body))
     ):
         message = "the message of a WebSocket operation is given by `json` or `body`"
-        report("wrong-action", node.span, message, help='write SEND "/path" json { op: "ping" }')
+        help = 'write SEND "/path" json { op: "ping" }; a `flow` is only the handshake before it'
+        report("wrong-action", node.span, message, help=help)
     return CallResolver(context.expressions, methods=(node.method,)).http(node, context.scope)

@@ -96,7 +96,8 @@ def misplaced(node: n.Node, context: StatementContext) -> Error | None:
             return ENDLESS
     if context.kind != "scenario" and (keyword := _exclusive_keyword(node)):
         message = f"`{keyword}` is not allowed inside `{context.block}`, because it must run alone"
-        return "misplaced-step", message, _HELP.get(keyword, _move_out_of(context))
+        helps = _HELP_IN_TOGETHER if context.block == "together" else _HELP
+        return "misplaced-step", message, helps.get(keyword, _move_out_of(context))
     return None
 
 
@@ -145,4 +146,12 @@ _AT_HELP = (
 _HELP = {
     "run": "put it before or after the block; `run a, b for 5s` runs two workloads concurrently",
     "find largest": "put `run` inside the loop, so that each value has its own run",
+}
+_HELP_IN_TOGETHER = _HELP | {
+    "run": (
+        "replace `together` by the run's own block, whose lines start with the load: "
+        "`run a for 5s { stop n1 for 2s }`; `run a, b for 5s` runs two workloads, and "
+        "`workload a { nodes EXPRESSION }` in the scenario gives one of them its own nodes"
+    ),
+    "over": "replace `together` by `over`, whose lines also start at once, or use `wait` for `at`",
 }

@@ -3,14 +3,17 @@
 from collections.abc import Iterable
 from dataclasses import replace
 
+from planc import model as m
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.names.scope import Scope
-from planc.analysis.names.symbol_tables import SHARING_KINDS, Symbol
+from planc.analysis.names.symbol_tables import SHARING_KINDS, FileSymbols, Symbol
 from planc.syntax import nodes as n
-from planc.syntax.traversal import walk, with_fields
+from planc.syntax.traversal import walk, with_fields, written_name
 
 _SAME_SETTING = {"think": "Rate", "command": "client", "auth": "ClientToken"}
 """Settings that exclude each other, so that one replaces the other."""
+_OF_OPERATIONS = frozenset({"Mix", "Subscribers", "TransactionSteps"})
+"""The settings of a workload that name operations of its client."""
 
 
 def merged(
@@ -21,7 +24,7 @@ def merged(
     assert isinstance(base, n.Workload | n.Client)
     replaced = set(map(setting_of, given.body))
     if "client" in replaced:
-        replaced |= {"Mix", "Subscribers", "TransactionSteps"}  # They name the old operations.
+        replaced |= _OF_OPERATIONS
     head: dict[str, n.Node] = {}
     if isinstance(given, n.Workload) and isinstance(base, n.Workload) and given.cluster:
         head["cluster"] = given.cluster
@@ -30,7 +33,24 @@ def merged(
         head = {k: v for k, v in (("port", given.port), ("reference", given.reference)) if v}
     kept = tuple(each for each in base.body if setting_of(each) not in replaced)
     node = with_fields(base, span=given.span, body=(*kept, *given.body), **head)
-    return node, _scope_of(resolver, original, kept, (*head.values(), *given.body), scope)
+    inner = _scope_of(resolver, original, kept, (*head.values(), *given.body), scope)
+    if not _OF_OPERATIONS.isdisjoint(map(setting_of, given.body)):
+        _use_adjusted_client(kept, inner.file, scope.file)
+    return node, inner
+
+
+def _use_adjusted_client(kept: Iterable[n.Node], home: FileSymbols, scenario: FileSymbols) -> None:
+    """Let a workload's new lines name the operations that its scenario has added to the client."""
+    adjusted = {
+        each.model.adjusts: each
+        for each in scenario.symbols.values()
+        if each.kind == "client" and isinstance(each.model, m.Client)
+    }
+    for line in kept:
+        if isinstance(line, n.Setting) and line.word == "client":
+            name = written_name(line.arguments[0])
+            if (original := home.exactly(name, "client")) and original.key in adjusted:
+                home.symbols[home.label_for(name, "client")] = adjusted[original.key]
 
 
 def setting_of(line: n.Node) -> object:
