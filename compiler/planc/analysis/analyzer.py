@@ -6,7 +6,7 @@ One pass collects the errors of all files. A model is built even if there are er
 valid only if there are none.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from planc import model as m
@@ -49,6 +49,7 @@ from planc.analysis.services.service_resolver import service
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.statements.statement_placement_rules import shared_context
 from planc.analysis.statements.statement_resolver import StatementResolver
+from planc.analysis.units.unit_checks import check_units
 from planc.analysis.workloads.workload_resolver import workload
 from planc.diagnostics import Severity
 from planc.model.blocks import places_of
@@ -104,6 +105,7 @@ class Analyzer:
             plan = self.assemble(file, header, symbols)
             if self.is_error_free(file):
                 check_plan(self.problems, plan, self.resolver.names.model)
+                self.check_units(plan.scenarios)
                 check_unused_clusters(self.problems, plan, self.registry)
                 if (source := file.tree.source) is not None:
                     check_early_lines(self.problems, plan, source, self.resolver.names.model)
@@ -244,7 +246,11 @@ class Analyzer:
             self.checked.add(file.path)
             own = [symbol.key for symbols in versions for symbol in symbols.own()]
             check_declarations(self.problems, file.path, own, self.resolver.names.model)
+            self.check_units(map(self.resolver.names.model, own))
             check_serial_rounds(self.problems, file.tree)
+
+    def check_units(self, roots: Iterable[m.Part | None]) -> None:
+        check_units(self.problems, roots, self.resolver.names.model, self.resolver.required_types)
 
     def check_extension_cycle(self, extension: Symbol) -> None:
         """Report a `let` that an extension uses, but that needs the extended cluster itself."""

@@ -29,6 +29,8 @@ class ExpressionChecks(ABC):
 
     def __init__(self, problems: DiagnosticSink) -> None:
         self.problems = problems
+        self.required_types: dict[m.Expression, str] = {}
+        """The amounts whose own line does not show their type. `planc.analysis.units` finds it."""
 
     @abstractmethod
     def analyse(self, node: n.Expr, scope: Scope) -> m.Expression:
@@ -48,7 +50,13 @@ class ExpressionChecks(ABC):
         if not fits(resolved.type, want):
             self.mismatch(node, resolved.type, want, what)
             return self.placeholder(node.span)
-        return resolved
+        return self.required(resolved, want)
+
+    def required(self, value: m.Expression, want: str) -> m.Expression:
+        """Note the type that an amount must have, if its own is not known yet."""
+        if value.type == "any" and want in COMPUTABLE:
+            self.required_types[value] = want
+        return value
 
     def scalar(self, node: n.Expr, scope: Scope, want: str, what: str) -> m.Expression:
         """Resolve a string or an amount, which later checks see as a literal if it is known."""

@@ -131,4 +131,4 @@ def _moment(
         return resolver.known_text(node, scope, "the name of a mark"), None
     if found.type not in ("duration", "any"):
         resolver.mismatch(node, found.type, "duration", "the time in a window")
-    return None, found
+    return None, resolver.required(found, "duration")

@@ -108,10 +108,10 @@ def _continued_window(
     is_of_measures = any(isinstance(each, m.Measure) for each in m.walk(right))
     if not isinstance(moment, m.TypedExpression) or is_of_measures:
         return None
-    if _result_type(node.op, "duration", right.type) not in ("duration", "any"):
+    if result_type(node.op, "duration", right.type) not in ("duration", "any"):
         return None
     span = written.span.to(node.span)
-    if owner is left and _result_type(node.op, owner.type, right.type) is None:
+    if owner is left and result_type(node.op, owner.type, right.type) is None:
         longer = _fold_constants(resolver, with_fields(node, span=span), "duration", moment, right)
         window = owner.window.changed(span=owner.window.span.to(span), **{side: longer})
         return owner.changed(span=node.span, window=window)
@@ -358,7 +358,7 @@ def _arithmetic(
 ) -> m.Expression:
     if nodes := combined(node.span, node.op, left, right):
         return nodes
-    result = _result_type(node.op, left.type, right.type)
+    result = result_type(node.op, left.type, right.type)
     if result is None:
         _report_wrong_operands(resolver, node, left, right)
         return resolver.placeholder(node.span)
@@ -387,7 +387,7 @@ def _report_wrong_operands(
     )
 
 
-def _result_type(op: str, left: str, right: str) -> str | None:
+def result_type(op: str, left: str, right: str) -> str | None:
     """Return the type of `left op right`, or None if the operation is invalid."""
     if "any" in (left, right):
         return "any"

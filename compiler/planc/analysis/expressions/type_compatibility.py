@@ -58,6 +58,8 @@ def describe_type(type_name: str) -> str:
 
 def unit_help(node: n.Expr, want: str) -> str:
     """Return the help for a bare number that needs a unit, or else an empty string."""
-    if not isinstance(node, n.Number) or want not in _COMMON_UNITS:
-        return ""
+    return unit_advice(want) if isinstance(node, n.Number) and want in _COMMON_UNITS else ""
+
+
+def unit_advice(want: str) -> str:
     return f"add a unit, such as {join_words(backquoted(_COMMON_UNITS[want]), 'or')}"

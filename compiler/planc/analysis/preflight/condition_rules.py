@@ -128,10 +128,6 @@ def _doubtful_operand(
             # A percentage is a number, so a system may well report 0.99.
             Severity.WARNING if is_share else Severity.ERROR,
         )
-    is_bare = kind is Kind.NUMBER or (kind is Kind.RANGE and subject.type == "number")
-    if is_bare and has_unit and not is_zero:
-        message = "a quantity is compared with a number that has no unit"
-        yield Problem("missing-unit", subject.span, message, "add its unit, as in `200ms`")
     if not constant_folding.known(other):
         return
     value = constant_folding.value_of(other)

@@ -177,7 +177,7 @@ class ExpectationResolver:
         if fits(found.type, measure.type):
             if measure.type == "percent" and number_of(found) is not None:
                 return self.resolver.amount(node, scope, "percent", measure.name)
-            return found
+            return self.resolver.required(found, measure.type)
         if found.type == "bandwidth" and (in_bytes := MEASURES.get(f"{measure.name} in bytes")):
             self.problems.report(
                 "not-comparable",
