@@ -174,14 +174,13 @@ class ScenarioBodyWriter:
         name = self.local.bind(node.name, identifier(node.name))
         self.write(code, depth, node, before=f"{name} = {prefix}")
         self.keep(node, name, depth)
-        self.take_apart(node.name, name, self.local, depth)
+        self.take_apart(node, name, self.local, depth)
 
-    def take_apart(self, names: str, whole: str, local: Names, depth: int) -> None:
+    def take_apart(self, node: m.Bind | m.For, whole: str, local: Names, depth: int) -> None:
         """Give each of several names after `let` or `for` a variable of its own."""
-        if "," in names:
-            code = planc("parts", Constant(names), Variable(whole))
-            target = local.bind_parts(whole, names)
-            self.lines += lay_out(Statement(code, f"{target} = "), depth)
+        if "," in node.name:
+            code = planc("parts", Constant(node.name), Variable(whole))
+            self.write(code, depth, node, before=f"{local.bind_parts(whole, node.name)} = ")
 
     def at_once(self, value: m.Expression, code: Code, depth: int, node: m.Statement) -> Code:
         """Return the operand of a statement that is not awaited, after any poll that it needs."""
@@ -327,7 +326,7 @@ class ScenarioBodyWriter:
             given = [keyword("only_checks", Constant(True))] if checks_filtered_items(node) else []
             code = call("s.each", values, *given)
             self.write(code, depth, node, before=f"for {name} in await ", after=":")
-        self.take_apart(node.name, name, inner, depth + 1)
+        self.take_apart(node, name, inner, depth + 1)
         self.enter(inner)
         self.block(node.body, depth + 1)
         self.enter(outer)

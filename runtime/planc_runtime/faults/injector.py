@@ -82,6 +82,7 @@ from planc_vocabulary.faults import (
     STARTING_FAULTS,
     affects_mocks,
 )
+lazy from planc_runtime.plan.expressions.loop_items import require_step_parts
 lazy from planc_runtime.plan.statements.rules import picked, repetitions
 
 Spawn = Callable[[Coroutine[Any, Any, None]], asyncio.Task[None]]
@@ -405,7 +406,10 @@ class FaultInjector:
 
     async def _for_each(self, action: ForEach, entry: StatementOccurrence) -> None:
         def body(value: Any) -> Sequence[Action]:
-            actions = action.body(let(action.name, value))
+            item = let(action.name, value)
+            if "," in action.name:
+                require_step_parts(action.name, item)
+            actions = action.body(item)
             return actions if isinstance(actions, list | tuple) else [actions]
 
         loop = self._loop_together if action.together else self._loop

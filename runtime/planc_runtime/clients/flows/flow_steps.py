@@ -54,6 +54,7 @@ from planc_runtime.plan.values.value_range_checks import GrowthCheck
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 lazy from planc_runtime.clients.flows.checkpoints import Checkpoint
 lazy from planc_runtime.plan.expressions.empty_lists import sees_items, vacuous_part
+lazy from planc_runtime.plan.expressions.loop_items import require_parts
 lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 
 _CONTINUES = SUCCEEDED | {ReplyClass.REDIRECTED}
@@ -214,7 +215,7 @@ class FlowRun:
         self._node = reply.node
         if step.name is not None:
             latency = self.clock() - began if step.use.fields else 0.0
-            self.names[step.name] = step.use.named(step.name, reply, latency, is_error=is_error)
+            self._name(step.name, step.use.named(step.name, reply, latency, is_error=is_error))
         return self.position + 1
 
     def _poll(
@@ -267,7 +268,7 @@ class FlowRun:
                 value = rules.with_origin(held_of(step.value, scope), step.name, step.value, scope)
                 if step.name in self.names:
                     self._growth.setdefault(step.name, GrowthCheck()).check(value.known)
-                self.names[step.name] = value
+                self._name(step.name, value)
             case FlowEnd():
                 for name in step.names:
                     self.names.pop(name, None)
@@ -286,6 +287,11 @@ class FlowRun:
                 seconds = rules.time_bound(step.value, scope)
                 self._limits += (_Limit(self.clock() + seconds, seconds, self.position, step.exit),)
         return following
+
+    def _name(self, name: str, value: Any) -> None:
+        if "," in name:
+            require_parts(name, value, self._scope)
+        self.names[name] = value
 
     def _check(self, condition: Any) -> int | Reply:
         try:
@@ -316,7 +322,7 @@ class FlowRun:
         self.names[progress] = values, index + 1
         if step.name is not None:
             item = values[index]
-            self.names[step.name] = item if type(item) is NamedValue else NamedValue(item)
+            self._name(step.name, item if type(item) is NamedValue else NamedValue(item))
         return self.position + 1
 
     def _values_of(self, step: FlowFor) -> Sequence[Any]:

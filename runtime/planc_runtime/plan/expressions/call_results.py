@@ -10,7 +10,7 @@ from typing import Any
 from planc_runtime.interfaces.exchange import EXAMPLES, Quote
 from planc_runtime.plan.expressions.call_conditions import CallCondition, CallOutcome
 from planc_runtime.plan.expressions.expr import CallResult, Expr, NamedValue
-from planc_runtime.plan.expressions.type_errors import Source
+from planc_runtime.plan.expressions.type_errors import Source, in_common
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.values.nodeset import Each
 from planc_runtime.plan.values.responses import holding
@@ -48,7 +48,7 @@ def of_several_nodes(results: Iterable[Expr], location: SourceLocation | None) -
     """Return the list of the results that the nodes of a set have given to one request."""
     named = [each for each in results if isinstance(each, NamedValue)]
     items = Each(each if isinstance(each, CallResult) else each.known for each in named)
-    source = max(Source.RESULT if isinstance(e, CallResult) else e.source for e in named)
+    source = in_common(Source.RESULT if isinstance(e, CallResult) else e.source for e in named)
     quotes = tuple(quote for each in named for quote in each.quotes)
     return NamedValue(holding(items), None, location, quotes=quotes, source=source)
 

@@ -26,14 +26,20 @@ from planc_runtime.plan.expressions.expr import (
     value_of,
 )
 from planc_runtime.plan.expressions.type_errors import (
+    Built,
+    Origin,
+    Other,
     Source,
+    built,
     highest_source,
-    is_shaped,
-    origin_of,
-    register_containers,
+    in_common,
+    list_of,
+    origin_of_field,
+    origin_of_item,
+    origin_of_part,
     source_of,
-    source_of_parts,
     type_error,
+    with_part,
 )
 from planc_runtime.plan.expressions.written_cells import inserted_text, inserted_value
 from planc_runtime.plan.values.cell_texts import as_typed, texts_at
@@ -66,6 +72,11 @@ _OF_TEXT = frozenset({"str", "text", "base64", "url_encode", "crlf", "unescape",
 _FORMS = frozenset({"form", "multipart"})
 """The functions that use each field of their arguments as text."""
 _ENDS = {"first": 0, "last": -1}
+_PASSING_ON = frozenset(
+    {"first", "last", "min", "max", "sorted", "reversed", "slice", "distinct", "list", "set", "zip"}
+    | {"enumerate", "dict", "without", "merged", "replaced", ".get", ".values", ".items"}
+)
+"""The functions whose results consist of parts of their arguments."""
 _NOT_REPLACED = (NoColumn, WrongItems, Incomparable, BodyUndecodable, Undecided)
 """The errors that `or` does not hide."""
 _FIXES = {
@@ -102,7 +113,7 @@ class Text(Expr):
 def named(expression: Any, name: str, scope: Scope) -> NamedValue:
     """Return the present value of an expression, for an expression that reads it several times."""
     found = held_of(expression, scope)
-    return NamedValue(found, name, **origin_of(expression, found, scope))
+    return NamedValue(found, name, source=source_of(expression, scope))
 
 
 async def _fetch_if(is_needed: Callable[[], bool], part: Any, scope: Scope) -> None:
@@ -620,23 +631,74 @@ def between(low: Any, high: Any) -> Expr:
     return Between(low, high)
 
 
-_SELECTING = frozenset({"first", "last", "min", "max", ".get"})
-_REARRANGING = frozenset(
-    {"sorted", "reversed", "slice", "distinct", "list", "dict", "zip", "enumerate", "without"}
-    | {"set", "merged", "replaced", ".values", ".items"}
-)
+def _either_source(scope: Scope, *alternatives: Any) -> Origin:
+    """A default or a second branch does not excuse what the system has sent."""
+    return max((source_of(each, scope) for each in alternatives), key=highest_source)
 
-register_containers(Items, Record, ComputedRecord)
-source_of.register(OrNone, source_of_parts)
-source_of.register(IfElse, lambda part, scope: highest_source((part.then, part.otherwise), scope))
-is_shaped.register(Call, lambda part: part.name in _REARRANGING)
+
+source_of.register(OrNone, lambda part, scope: source_of(part.inner, scope))
+source_of.register(OrElse, lambda part, scope: _either_source(scope, part.inner, part.default))
+source_of.register(IfElse, lambda part, scope: _either_source(scope, part.then, part.otherwise))
+
+
+@source_of.register(Items)
+def _source_of_list(part: Items, scope: Scope) -> Origin:
+    return built({at: source_of(each, scope) for at, each in enumerate(part.members)})
+
+
+@source_of.register(Record | ComputedRecord)
+def _source_of_record(part: Record | ComputedRecord, scope: Scope) -> Origin:
+    sources = [(name, source_of(each, scope)) for name, each in part.fields.items()]
+    parts: dict[Any, Origin] = {name: each for name, each in sources if isinstance(name, str)}
+    if computed := [each for name, each in sources if not isinstance(name, str)]:
+        parts[Other.FIELDS] = in_common(computed)
+    return built(parts)
 
 
 @source_of.register(Call)
-def _source_of_call(part: Call, scope: Scope) -> Source:
-    match part:
-        case Call(name="json", arguments=(Expr(),)):
-            return Source.SYSTEM
-        case _ if part.name in _SELECTING | _REARRANGING:
-            return source_of_parts(part, scope)
-    return Source.PLAN
+def _source_of_call(part: Call, scope: Scope) -> Origin:
+    if part.name == "json" and only_expressions(*part.arguments):
+        return Source.SYSTEM
+    if part.name not in _PASSING_ON or not part.arguments:
+        return Source.PLAN
+    first, *others = sources = [source_of(each, scope) for each in part.arguments]
+    match part.name:
+        case "min" | "max" if others:
+            return in_common(sources)
+        case "first" | "last" | "min" | "max":
+            return origin_of_item(first, _ENDS.get(part.name))
+        case "zip":
+            return list_of(built(dict(enumerate(map(origin_of_item, sources)))))
+        case "enumerate":
+            return list_of(built({0: Source.PLAN, 1: origin_of_item(first)}))
+        case ".get":
+            return max((origin_of_part(first, part.arguments[1]), *others[1:]), key=highest_source)
+        case ".values":
+            return list_of(origin_of_field(first))
+        case ".items":
+            return list_of(built({0: Source.PLAN, 1: origin_of_field(first)}))
+        case "dict" if isinstance(first, Built) and Other.ITEMS in first.parts:
+            return built({Other.FIELDS: origin_of_item(origin_of_item(first), 1)})
+        case "dict" | "without":
+            return first
+        case "merged":
+            return _source_of_merged(part.arguments, sources)
+        case "replaced":
+            return with_part(first, list(part.arguments[1:-1]), others[-1])
+    return list_of(origin_of_item(first))
+
+
+def _source_of_merged(records: Sequence[Any], sources: Sequence[Origin]) -> Origin:
+    found: Origin = Built({})
+    for each, source in zip(records, sources, strict=True):
+        written = each.fields if isinstance(each, Record) else each
+        if isinstance(written, dict):
+            for name in written:
+                found = with_part(found, [name], origin_of_field(source, name))
+        else:
+            found = in_common((found, source if isinstance(source, Built) else _of_fields(source)))
+    return found
+
+
+def _of_fields(source: Source) -> Origin:
+    return Built({Other.FIELDS: origin_of_field(source)})

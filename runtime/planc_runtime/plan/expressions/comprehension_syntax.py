@@ -10,8 +10,9 @@ from collections.abc import Iterable, Iterator
 from contextvars import ContextVar
 from typing import Any
 
-from planc_runtime.plan.expressions.comprehensions import Item, Loop, Unpacked, comprehension
+from planc_runtime.plan.expressions.comprehensions import Item, Loop, Unpacked, comprehension, loop
 from planc_runtime.plan.expressions.expr import Expr
+from planc_runtime.plan.expressions.loop_items import require_step_parts
 from planc_vocabulary.name_patterns import Pattern, parse_pattern, pattern_text
 
 _LOOPS: ContextVar[list[Loop]] = ContextVar("planc_loops")
@@ -39,8 +40,8 @@ def collect_fields(generator: Iterable[tuple[Any, Any]]) -> Expr:
 
 def items_of(names: str, values: Any) -> Iterator[Any]:
     """Stand for the items of a list, after the `in` of such a generator."""
-    _LOOPS.get().append(Loop(names, values, ()))
-    yield parts(names, Item(names))
+    _LOOPS.get().append(loop(names, values))
+    yield _parts(parse_pattern(names), Item(names))
 
 
 def where(condition: Any) -> bool:
@@ -51,7 +52,8 @@ def where(condition: Any) -> bool:
 
 
 def parts(names: str, whole: Any) -> Any:
-    """Take a list apart: `a, b = planc.parts("a, b", pair)`."""
+    """Take a list apart: `a, b = planc.parts("a, b", pair)`. Raises as `require_step_parts`."""
+    require_step_parts(names, whole)
     return _parts(parse_pattern(names), whole)
 
 

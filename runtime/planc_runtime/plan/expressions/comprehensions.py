@@ -32,16 +32,21 @@ from planc_runtime.plan.expressions.expr import (
     only_expressions,
     operand,
     prefetch,
-    require_complete,
     subexpressions,
     value_of,
 )
-from planc_runtime.plan.expressions.type_errors import Source, is_shaped, source_of, source_of_parts
+from planc_runtime.plan.expressions.type_errors import (
+    Origin,
+    Other,
+    Source,
+    built,
+    origin_of_item,
+    source_of,
+)
 from planc_runtime.plan.values.comparisons import LONG_LIST, with_type
 from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, WrongType
 from planc_runtime.plan.values.evaluation_meter import Meter
 from planc_runtime.plan.values.nodeset import Each, FilteredOut, NodeSet, Requests, flat
-from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.responses import Holding, holding, opened
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_formatting import show
@@ -53,7 +58,7 @@ lazy from planc_runtime.plan.expressions.loop_analysis import (
     named_inputs,
     selecting_equality,
 )
-lazy from planc_runtime.plan.expressions.loop_items import loop_items
+lazy from planc_runtime.plan.expressions.loop_items import loop_items, parts_of, require_parts
 lazy from planc_runtime.plan.expressions.truth import Truths, is_true
 lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 lazy from planc_runtime.plan.values.list_index import without_unequal
@@ -78,8 +83,9 @@ def _source_name(name: str) -> str:
     return f"source of {name}"
 
 
-def with_source(scope: Scope, loop: Loop, source: Source) -> Scope:
+def with_source(scope: Scope, loop: Loop) -> Scope:
     """Return a scope that knows who has chosen the types of a loop's items."""
+    source = origin_of_item(source_of(loop.values, scope))
     return replace(scope, names={**scope.names, _source_name(loop.name): source})
 
 
@@ -97,8 +103,8 @@ class Item(Expr):
             raise Missing(f"there is no {self.name} here")
         return scope.names[_hidden(self.name)]
 
-    def source(self, scope: Scope) -> Source:
-        found: Source = scope.names.get(_source_name(self.name), Source.PLAN)
+    def source(self, scope: Scope) -> Origin:
+        found: Origin = scope.names.get(_source_name(self.name), Source.PLAN)
         return found
 
     def describe(self) -> str:
@@ -118,14 +124,8 @@ class Unpacked(Expr):
         return value_of(self.held(scope), scope)
 
     def held(self, scope: Scope) -> Any:
-        whole = value_of(self.whole, scope)
-        require_complete(whole, self.whole, scope)
-        parts = loop_items(whole) if isinstance(whole, list | tuple | NodeSet | Range) else ()
-        if len(parts) != self.of:
-            advice = "; a record gives pairs with `.items()`" if isinstance(whole, str) else ""
-            message = f"`{self.name}` is one of {self.of} names, but they take {with_type(whole)}"
-            raise WrongType(message + advice)
-        return parts[self.position]
+        subject = f"`{self.name}` is one of {self.of} names, but they take"
+        return parts_of(self.whole, self.of, subject, scope)[self.position]
 
     def describe(self) -> str:
         return self.name
@@ -138,6 +138,8 @@ class Loop(NamedTuple):
     name: str
     values: Any
     conditions: tuple[Any, ...]
+    unpacks: bool = False
+    """Whether `name` is several names, which take each item apart."""
 
     def describe(self) -> str:
         tests = "".join(f" if {operand(each, Binding.OR)}" for each in self.conditions)
@@ -292,7 +294,7 @@ class Comprehension(Expr):
             yield _LeftOut(values.left_out)
         if (loop.conditions and items) or isinstance(values, FilteredOut):
             yield _Filtering()
-        scope = with_source(scope, loop, source_of(loop.values, scope))
+        scope = with_source(scope, loop)
         # Rounds that fetch values share nothing, because time passes between them.
         if len(items) >= LONG_LIST and not own_readings:
             scope = self._with_invariants(scope, len(self.loops) - len(loops))
@@ -304,6 +306,12 @@ class Comprehension(Expr):
             meter.tick()
             names = {**scope.names, _hidden(loop.name): item, _METER: meter}
             own = replace(scope, names=names, readings={} if own_readings else scope.readings)
+            if loop.unpacks:
+                try:
+                    require_parts(loop.name, Item(loop.name), own)
+                except Missing as missing:
+                    yield _Round(own, missing)
+                    continue
             for condition in loop.conditions:
                 yield _Needed(condition, own)
                 try:
@@ -583,7 +591,7 @@ def _as_expr(thing: Any) -> Expr:
 
 def loop(name: str, values: Any, *conditions: Any) -> Loop:
     """Build `for name in values if condition`, for a comprehension."""
-    return Loop(name, values, conditions)
+    return Loop(name, values, conditions, unpacks="," in name)
 
 
 def item(name: str) -> Expr:
@@ -597,12 +605,15 @@ def unpacked(name: str, whole: Any, position: int, *, of: int) -> Expr:
 
 
 source_of.register(Item, Item.source)
-source_of.register(Unpacked, source_of_parts)
-is_shaped.register(Comprehension, lambda _: True)
+
+
+@source_of.register(Unpacked)
+def _source_of_part(part: Unpacked, scope: Scope) -> Origin:
+    return origin_of_item(source_of(part.whole, scope), part.position)
 
 
 @source_of.register(Comprehension)
-def _source_of_items(part: Comprehension, scope: Scope) -> Source:
+def _source_of_items(part: Comprehension, scope: Scope) -> Origin:
     for loop in part.loops:
-        scope = with_source(scope, loop, source_of(loop.values, scope))
-    return source_of(part.item, scope)
+        scope = with_source(scope, loop)
+    return built({Other.ITEMS if part.key is None else Other.FIELDS: source_of(part.item, scope)})

@@ -20,12 +20,14 @@ from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.plan.expressions.type_errors import (
     BODIES,
-    OF_EXCHANGES,
+    Origin,
     Source,
     comparison_error,
-    is_shaped,
+    in_common,
+    list_of,
+    origin_of_part,
+    origins_of_items,
     source_of,
-    source_of_parts,
     type_error,
 )
 from planc_runtime.plan.location import SourceLocation
@@ -353,9 +355,7 @@ class NamedValue(Expr):
     location: SourceLocation | None = None
     quotes: tuple[Quote, ...] = field(default=(), kw_only=True, repr=False)
     """The requests from whose responses the value comes."""
-    source: Source = field(default=Source.PLAN, kw_only=True, repr=False)
-    is_shaped: bool = field(default=False, kw_only=True, repr=False)
-    """Whether it is a list or a record that the plan has built. See `type_errors`."""
+    source: Origin = field(default=Source.PLAN, kw_only=True, repr=False)
 
     def value(self, scope: Scope) -> Any:
         return value_of(self.known, scope)
@@ -746,16 +746,15 @@ def var(name: str) -> Expr:
 
 
 source_of.register(CallResult, lambda *_: Source.RESULT)
-is_shaped.register(NamedValue, lambda part: part.is_shaped or None)
 
 
 @source_of.register(NamedValue)
-def _source_of_name(part: NamedValue, scope: Scope) -> Source:
-    return max(part.source, source_of(part.known, scope))
+def _source_of_name(part: NamedValue, scope: Scope) -> Origin:
+    return source_of(part.known, scope) if part.source is Source.PLAN else part.source
 
 
 @source_of.register(Var)
-def _source_of_variable(part: Var, scope: Scope) -> Source:
+def _source_of_variable(part: Var, scope: Scope) -> Origin:
     # The names of a flow hold values with their origins, as those of a scenario do.
     if isinstance(named := scope.names.get(part.name), Expr):
         return source_of(named, scope)
@@ -765,26 +764,29 @@ def _source_of_variable(part: Var, scope: Scope) -> Source:
 
 
 @source_of.register(Binary)
-def _source_of_operator(part: Binary, scope: Scope) -> Source:
-    return source_of_parts(part, scope) if part.symbol == "+" else Source.PLAN
+def _source_of_operator(part: Binary, scope: Scope) -> Origin:
+    if part.symbol != "+":
+        return Source.PLAN
+    sides = source_of(part.left, scope), source_of(part.right, scope)
+    if all(isinstance(each, Source) for each in sides):
+        return in_common(sides)
+    items = [*origins_of_items(each) for each in sides]
+    return list_of(in_common(items)) if items else in_common(sides)
 
 
 @source_of.register(Field)
-def _source_of_field(part: Field, scope: Scope) -> Source:
+def _source_of_field(part: Field, scope: Scope) -> Origin:
     source, key = source_of(part.owner, scope), part.key
-    if source is Source.SYSTEM or not isinstance(key, str):
-        return source
-    if source is Source.EXCHANGE and key == "requests":  # Those of a mock.
-        return source
-    if source is Source.EXCHANGE:
-        return Source.SYSTEM if key in BODIES else Source.PLAN
-    if source is Source.RESULT and key not in OF_EXCHANGES:
-        return Source.SYSTEM
-    if source is Source.RESULT or key == "status":
+    found = origin_of_part(source, key)
+    if (
+        found is Source.PLAN
+        and isinstance(key, str)
+        and (source is Source.RESULT or key == "status")
+    ):
         with suppress(Missing):
             owner = held_of(part.owner, scope)
             returned = owner.known if isinstance(owner, CallResult) else None
             is_returned = isinstance(returned, Mapping) and key in returned
-            if isinstance(owner, NodeSet) or is_returned:
+            if isinstance(owner, NodeSet) or (is_returned and key != LATENCY_FIELD):
                 return Source.SYSTEM
-    return Source.PLAN
+    return found

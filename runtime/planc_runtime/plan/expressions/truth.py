@@ -4,7 +4,7 @@ from collections.abc import Mapping, Set
 from typing import Any
 
 from planc_runtime.plan.expressions.expr import NamedValue, describe, value_of
-from planc_runtime.plan.expressions.type_errors import source_of, type_error
+from planc_runtime.plan.expressions.type_errors import origin_of_item, source_of, type_error
 from planc_runtime.plan.values.comparisons import with_type
 from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, Undecided, WrongType
 from planc_runtime.plan.values.nodeset import Each, NodeSet
@@ -76,7 +76,8 @@ def checked_list(function: str, argument: Any, value: Any, scope: Scope) -> Any:
     if isinstance(value, Truths):
         return value
     items = value.one_by_one() if isinstance(value, NodeSet) else value
-    each = NamedValue(None, f"an item of {describe(argument)}", source=source_of(argument, scope))
+    source = origin_of_item(source_of(argument, scope))
+    each = NamedValue(None, f"an item of {describe(argument)}", source=source)
     return [_truth(item, each, scope) for item in items]
 
 

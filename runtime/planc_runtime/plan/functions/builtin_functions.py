@@ -27,7 +27,8 @@ from planc_runtime.plan.expressions.expr import (
 from planc_runtime.plan.expressions.node_targets import AsNodes, nodes_in, with_port
 from planc_runtime.plan.expressions.type_errors import (
     Source,
-    register_containers,
+    list_of,
+    origin_of_item,
     source_of,
     type_error,
 )
@@ -726,5 +727,7 @@ def peers(template: Any, separator: Any = ",", split: bool = False, when: Any = 
     return Peers(template, separator, split, when)
 
 
-register_containers(SortedBy)
+source_of.register(
+    SortedBy, lambda part, scope: list_of(origin_of_item(source_of(part.records, scope)))
+)
 source_of.register(StatusOf, lambda *_: Source.SYSTEM)

@@ -16,7 +16,7 @@ from planc_runtime.plan.expressions.expr import (
     require_complete,
     value_of,
 )
-from planc_runtime.plan.expressions.type_errors import Source, origin_of, source_of, type_error
+from planc_runtime.plan.expressions.type_errors import Source, origin_of_item, source_of, type_error
 from planc_runtime.plan.expressions.written_cells import with_texts
 from planc_runtime.plan.statements.expectations import drawn
 from planc_runtime.plan.values.cell_texts import texts_at
@@ -46,7 +46,7 @@ def with_origin(
     if isinstance(found, bool) and ((part := vacuous_part(value, scope)) or has_quantifier(value)):
         return QuantifiedValue(found, name, quotes=quotes, vacuous_part=part)
     written = with_texts(found, cell_texts_of(value, scope))
-    return NamedValue(written, name, quotes=quotes, **origin_of(value, found, scope))
+    return NamedValue(written, name, quotes=quotes, source=source_of(value, scope))
 
 
 def loop_values(values: Any, scope: Scope) -> Sequence[Any]:
@@ -56,7 +56,10 @@ def loop_values(values: Any, scope: Scope) -> Sequence[Any]:
     items = loop_items(found)
     if items and (source := source_of(values, scope)) is not Source.PLAN:
         # The name must know that the system has chosen the types of its values.
-        return [e if isinstance(e, NodeSet) else NamedValue(e, source=source) for e in items]
+        return [
+            e if isinstance(e, NodeSet) else NamedValue(e, source=origin_of_item(source, at))
+            for at, e in enumerate(items)
+        ]
     if not (texts := cell_texts_of(values, scope)):
         return items
     return [with_texts(each, texts_at(texts, at)) for at, each in enumerate(items)]

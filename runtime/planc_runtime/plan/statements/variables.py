@@ -23,6 +23,7 @@ from planc_runtime.plan.statements.status_reads import parts_of
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_range_checks import GrowthCheck
+lazy from planc_runtime.plan.expressions.loop_items import require_step_parts
 
 CHOICES: ContextVar[dict[Expr, Any] | None] = ContextVar("planc_choices", default=None)
 """The value of each `Choice` in the running scenario. It is None outside a scenario."""
@@ -42,12 +43,14 @@ class Variable(NamedValue):
         return not isinstance(self.known, ErrorExpr)
 
     def store(self, result: Expr) -> None:
+        if self.name and "," in self.name:
+            require_step_parts(self.name, result)
         # The result of a call stays whole, because it has fields beside its value.
         plain = result if type(result) is NamedValue else NamedValue(result)
         if self.has_value:
             value = plain.known
             self.growth.check(value.known if isinstance(value, WrittenValue) else value)
-        for name in ("known", "location", "quotes", "source", "is_shaped"):
+        for name in ("known", "location", "quotes", "source"):
             object.__setattr__(self, name, getattr(plain, name))
 
 
