@@ -213,7 +213,7 @@ def is_sent(expression, names):
         case n.Name(id=name):
             return name in ("json", "value") or bool(name in names and names[name].response)
         case n.Binary(op="+", left=left, right=right):
-            return is_sent(left, names) or is_sent(right, names)
+            return is_sent(left, names) and is_sent(right, names)
         case n.ListLiteral(items=items):
             return any(is_sent(each, names) for each in items)
     return False
