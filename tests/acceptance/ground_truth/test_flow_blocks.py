@@ -54,10 +54,11 @@ NAMED = """call place(v)
 RESPONSE = """call place(v)
     let early = call page(v)
     %s
-    wait 1s
-    let found = call page(v) until code == 200 within 2s
-    expect %s.text != "" and found.lines == [1]"""
-IN_LIST = RESPONSE % ("let kept = [early]", "kept[0]")
+    wait 200ms
+    let found = call page(v)
+    expect %s.text != "" and found.lines == [1]
+    call place(v)"""
+COPIED = RESPONSE % ("let copy = early", "first([copy])")
 IN_PLAIN_FLOW = RESPONSE % ("", "first([early])")
 CALL = "call api.buy(7)\n expect ready(store)"
 RUN = "run traffic for 1s"
@@ -75,8 +76,8 @@ CASES = {
     "a skipped write is no work": (NO_WORK, "forgets", CRASH, "passed", "stopped before it"),
     "a name for a lost value": (NAMED, "forgets", CRASH, "failed", "false in"),
     "a name for a kept value": (NAMED, "healthy", CRASH, "passed", "true in"),
-    "a list keeps its response": (IN_LIST, "healthy", CRASH, "passed", "stopped before it"),
-    "a response and a lost value": (IN_LIST, "forgets", CRASH, "failed", "false in"),
+    "a copy keeps its response": (COPIED, "healthy", CRASH, "passed", "stopped before it"),
+    "a response and a lost value": (COPIED, "forgets", CRASH, "failed", "was accepted"),
     "a response without a let": (IN_PLAIN_FLOW, "healthy", CRASH, "passed", "stopped before it"),
     "nested loops count": (COUNTS, "healthy", RUN, "passed", "true in 10 completed"),
     "a round without a request": (IDLE, "healthy", CALL, "failed", "did not hold within 0.05 s"),
