@@ -63,6 +63,9 @@ native = planc.client(
             returns=planc.var("message")["header"]["revision"],
         ),
         # > cas(k, old, new) grpc KV.Txn {
+        # | compare: [if old == none then { key: k, target: "VERSION", version: 0 } else { key: k, target: "VALUE", value: old }],
+        # | success: [{ request_put: { key: k, value: new } }]
+        # | } fails when not message.succeeded
         planc.operation(
             "cas",
             ["k", "old", "new"],

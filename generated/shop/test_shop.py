@@ -146,6 +146,10 @@ async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
     await s.expect(reply["code"] == 401)
 
     # > expect reply.json matches schema {
+    # | type: "object",
+    # | required: ["error"],
+    # | properties: { error: { type: "string" } }
+    # | }
     # facts: check, expectation
     await s.expect(
         planc.matches_schema(

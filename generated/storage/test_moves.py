@@ -117,10 +117,10 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
             planc.repeat_every(
                 planc.quantity("200ms"),
                 # > for key in ["album-0", "album-1", "album-2"] {
-                planc.for_each(
-                    "key",
-                    ["album-0", "album-1", "album-2"],
-                    lambda key: planc.sequence(
+                planc.do_for(
+                    action
+                    for key in planc.rounds_of("key", ["album-0", "album-1", "album-2"])
+                    for action in [
                         # > pick one {
                         planc.pick(
                             1,
@@ -137,10 +137,10 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
                                 planc.do_call(tiers.objects, "move", key, "slow"),
                             ),
                         ),
-                    ),
+                    ]
                 ),
             ),
-        )
+        )  # fmt: skip
 
     # > expect history is linearizable
     # facts: check, expectation, history, property=linearizable

@@ -271,6 +271,8 @@ async def test_10_bytes_at_for_a_gb_read_times_at_cost(
 ) -> None:
 
     # > http PUT "{url(gate, http)}/settings" json {
+    # | tiers: [{ name: "fast", storing: storing, reading: reading }], hot: 10, cold: 1, window: 10
+    # | }
     # facts: check
     await s.http(
         "PUT",

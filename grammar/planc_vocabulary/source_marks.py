@@ -7,16 +7,19 @@ with each line that is added to its plan, and so would make unrelated edits conf
     # > wait 1s       the next line with this text, searching on from the previous mark's line
     # +2> wait 1s     the same, after passing over two such lines
     # ^               the line of the previous mark
+    # | within 5s     a further line of the statement above, which is only for the reader
 
 The search continues at the top of the plan when it reaches the end.
 """
 
 import re
 from bisect import bisect_right
+from collections.abc import Iterable
 from functools import lru_cache
 
 from planc_vocabulary.phrases import shorten
 
+CONTINUATION = "# | "
 _SAME_LINE = "# ^"
 _QUOTE = re.compile(r"# (?:\+(?P<skip>\d+))?> (?P<text>.*)")
 _BEFORE_COMMENT = re.compile(r'(?:"(?:\\.|[^"\\])*"|[^#])*')
@@ -66,6 +69,10 @@ class PlanCursor:
         skip = (bisect_right(numbers, line) - 1 - bisect_right(numbers, self._line)) % len(numbers)
         self._line = line
         return f"# +{skip}> {text}" if skip else f"# > {text}"
+
+    def continuations(self, lines: Iterable[int]) -> list[str]:
+        """Return the comments for further lines of a statement, apart from the empty ones."""
+        return [CONTINUATION + text for line in lines if (text := self._quotes[line - 1])]
 
     def line_of(self, mark: str) -> int | None:
         """Return the line of a mark, or None if the plan no longer has its text."""

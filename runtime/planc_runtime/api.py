@@ -363,6 +363,8 @@ lazy from planc_runtime.plan.functions.python_builtins import set_ as set_
 lazy from planc_runtime.plan.functions.python_builtins import set_of as set_of
 lazy from planc_runtime.plan.functions.python_builtins import slice_ as slice_
 lazy from planc_runtime.plan.functions.python_builtins import zip_ as zip_
+lazy from planc_runtime.plan.statements.loop_syntax import do_for as do_for
+lazy from planc_runtime.plan.statements.loop_syntax import rounds_of as rounds_of
 lazy from planc_runtime.plan.statements.overlaps import allowed_harm as allowed_harm
 lazy from planc_runtime.plan.statements.overlaps import declared_job as declared_job
 lazy from planc_runtime.plan.statements.overlaps import explored as explored

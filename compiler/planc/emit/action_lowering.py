@@ -15,6 +15,7 @@ from planc.emit.python_tree import (
     Code,
     Constant,
     Dict,
+    Generator,
     Lambda,
     List,
     Operation,
@@ -173,13 +174,19 @@ class Actions:
     def loop(self, node: m.For) -> Code:
         inner = self.inner()
         name = inner.local.bind(node.name, identifier(node.name))
+        target = inner.local.bind_parts(name, node.name) if "," in node.name else name
         actions = inner.arguments(node.body, node)
-        is_single = len(actions) == 1 and actions[0].comment is None
-        body = actions[0].value if is_single else planc("sequence", *actions)
         values = self.exprs.lower(node.values)
         options = _together(node)
         options += [keyword("only_checks", Constant(True))] if checks_filtered_items(node) else []
-        return planc("for_each", Constant(node.name), values, Lambda(name, body), *options)
+        rounds = planc("rounds_of", Constant(node.name), values, *options)
+        header = Argument(rounds, f"for {target} in ")
+        if len(actions) == 1 and not actions[0].must_break:
+            return Generator("planc.do_for", actions[0].value, [header])
+        # A longer body follows its header, as in the plan.
+        each = inner.local.bind("an action", "action")
+        body = Argument(List(actions), f"for {each} in ")
+        return Generator("planc.do_for", Variable(each), [header, body])
 
     def after_ready(self, node: m.AfterReady | None, cluster: str = "") -> list[Argument]:
         """Return the `after_ready` argument, which is a function of the first node.

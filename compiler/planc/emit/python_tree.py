@@ -139,7 +139,8 @@ class Generator(Code):
     def __init__(self, function: str, item: Code, clauses: Iterable[Argument]) -> None:
         self.opening = f"{function}("
         self.clauses = (Argument(item), *clauses)
-        super().__init__(f"{self.opening}{' '.join(each.flat for each in self.clauses)})")
+        flat = f"{self.opening}{' '.join(each.flat for each in self.clauses)})"
+        super().__init__(flat, any(each.must_break for each in self.clauses))
 
 
 class Subscript(Code):

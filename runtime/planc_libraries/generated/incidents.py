@@ -309,10 +309,10 @@ def node_alone(members: planc.Expr) -> planc.Action:
         # > wait 1500ms
         planc.do_wait(planc.quantity("1500ms")),
         # > for one_member in nodes(members) {
-        planc.for_each(
-            "one_member",
-            planc.nodes_of(members),
-            lambda one_member: planc.sequence(
+        planc.do_for(
+            action
+            for one_member in planc.rounds_of("one_member", planc.nodes_of(members))
+            for action in [
                 # > partition one_member | others
                 planc.partition(one_member, planc.others()),
                 # > wait 5s
@@ -321,9 +321,9 @@ def node_alone(members: planc.Expr) -> planc.Action:
                 planc.heal(members),
                 # > wait 2s
                 planc.do_wait(planc.quantity("2s")),
-            ),
+            ]
         ),
-    )
+    )  # fmt: skip
 
 
 # > fault deaf_leader(members) {
@@ -496,10 +496,10 @@ def stalled_node(members: planc.Expr) -> planc.Action:
         # > wait 1500ms
         planc.do_wait(planc.quantity("1500ms")),
         # > for one_member in nodes(members) {
-        planc.for_each(
-            "one_member",
-            planc.nodes_of(members),
-            lambda one_member: planc.sequence(
+        planc.do_for(
+            action
+            for one_member in planc.rounds_of("one_member", planc.nodes_of(members))
+            for action in [
                 # > pause one_member
                 planc.pause(one_member),
                 # > wait 5s
@@ -508,9 +508,9 @@ def stalled_node(members: planc.Expr) -> planc.Action:
                 planc.resume(members),
                 # > wait 2s
                 planc.do_wait(planc.quantity("2s")),
-            ),
+            ]
         ),
-    )
+    )  # fmt: skip
 
 
 # > fault all_crash(members) {
@@ -572,22 +572,28 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
             within=planc.quantity("30s"),
         ),
         # > for last_leader in leader(members) {
-        planc.for_each(
-            "last_leader",
-            planc.leader(members),
-            lambda last_leader: planc.sequence(
+        planc.do_for(
+            action
+            for last_leader in planc.rounds_of("last_leader", planc.leader(members))
+            for action in [
                 # > for next_leader in followers(members)[int(count(nodes(members)) / 2) - 1] {
-                planc.for_each(
-                    "next_leader",
-                    planc.followers(
-                        members,
-                    )[planc.int_(planc.count(planc.nodes_of(members)) / 2) - 1],
-                    lambda next_leader: planc.sequence(
+                planc.do_for(
+                    action
+                    for next_leader in planc.rounds_of(
+                        "next_leader",
+                        planc.followers(
+                            members,
+                        )[planc.int_(planc.count(planc.nodes_of(members)) / 2) - 1],
+                    )
+                    for action in [
                         # > for one_member in nodes(members) {
-                        planc.for_each(
-                            "one_member",
-                            planc.nodes_of(members),
-                            lambda one_member: planc.sequence(
+                        planc.do_for(
+                            action
+                            for one_member in planc.rounds_of(
+                                "one_member",
+                                planc.nodes_of(members),
+                            )
+                            for action in [
                                 # > when one_member.index > next_leader.index and one_member.index != last_leader.index {
                                 planc.when(
                                     planc.both(
@@ -599,17 +605,20 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
                                         planc.partition(one_member, planc.others()),
                                     ],
                                 ),
-                            ),
+                            ]
                         ),
                         # > wait 2s
                         planc.do_wait(planc.quantity("2s")),
                         # > lose unsynced writes of next_leader
                         planc.lose_unsynced(next_leader),
                         # > for one_member in nodes(members) {
-                        planc.for_each(
-                            "one_member",
-                            planc.nodes_of(members),
-                            lambda one_member: planc.sequence(
+                        planc.do_for(
+                            action
+                            for one_member in planc.rounds_of(
+                                "one_member",
+                                planc.nodes_of(members),
+                            )
+                            for action in [
                                 # > when one_member.index < next_leader.index or one_member.index == last_leader.index {
                                 planc.when(
                                     planc.either(
@@ -621,13 +630,16 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
                                         planc.partition(one_member, planc.others()),
                                     ],
                                 ),
-                            ),
+                            ]
                         ),
                         # > for one_member in nodes(members) {
-                        planc.for_each(
-                            "one_member",
-                            planc.nodes_of(members),
-                            lambda one_member: planc.sequence(
+                        planc.do_for(
+                            action
+                            for one_member in planc.rounds_of(
+                                "one_member",
+                                planc.nodes_of(members),
+                            )
+                            for action in [
                                 # > when one_member.index > next_leader.index and one_member.index != last_leader.index {
                                 planc.when(
                                     planc.both(
@@ -639,7 +651,7 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
                                         planc.heal(one_member),
                                     ],
                                 ),
-                            ),
+                            ]
                         ),
                         # > start next_leader
                         planc.start(next_leader),
@@ -659,13 +671,13 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
                         planc.do_wait(planc.quantity("1500ms")),
                         # > heal members
                         planc.heal(members),
-                    ),
+                    ]
                 ),
-            ),
+            ]
         ),
         # > wait 2s
         planc.do_wait(planc.quantity("2s")),
-    )
+    )  # fmt: skip
 
 
 # > fault restart_if_failed(services, patience) {
@@ -678,21 +690,21 @@ def restart_if_failed(services: planc.Expr, patience: planc.Expr) -> planc.Actio
             planc.failed(),
             [
                 # > for service in services {
-                planc.for_each(
-                    "service",
-                    services,
-                    lambda service: planc.sequence(
+                planc.do_for(
+                    action
+                    for service in planc.rounds_of("service", services)
+                    for action in [
                         # > stop service
                         planc.stop(service),
                         # > start service
                         planc.start(service),
                         # > eventually within patience ready(service)
                         planc.do_eventually(planc.is_ready(service), within=patience),
-                    ),
+                    ]
                 ),
             ],
         ),
-    )
+    )  # fmt: skip
 
 
 # > fault await_answers(polls) {
@@ -725,10 +737,10 @@ def crash_after_each_write(services: planc.Expr, patience: planc.Expr) -> planc.
             planc.count(planc.aimed_writes()) > 0,
             [
                 # > for one_write in aimed_writes() {
-                planc.for_each(
-                    "one_write",
-                    planc.aimed_writes(),
-                    lambda one_write: planc.sequence(
+                planc.do_for(
+                    action
+                    for one_write in planc.rounds_of("one_write", planc.aimed_writes())
+                    for action in [
                         # > when write_acknowledged(one_write) {
                         planc.when(
                             planc.write_acknowledged(one_write),
@@ -736,10 +748,10 @@ def crash_after_each_write(services: planc.Expr, patience: planc.Expr) -> planc.
                                 # > crash services
                                 planc.crash(services),
                                 # > for service in services {
-                                planc.for_each(
-                                    "service",
-                                    services,
-                                    lambda service: planc.sequence(
+                                planc.do_for(
+                                    action
+                                    for service in planc.rounds_of("service", services)
+                                    for action in [
                                         # > start service
                                         planc.start(service),
                                         # > eventually within patience ready(service)
@@ -747,15 +759,15 @@ def crash_after_each_write(services: planc.Expr, patience: planc.Expr) -> planc.
                                             planc.is_ready(service),
                                             within=patience,
                                         ),
-                                    ),
+                                    ]
                                 ),
                             ],
                         ),
-                    ),
+                    ]
                 ),
             ],
         ),
-    )
+    )  # fmt: skip
 
 
 # > fault vanish_after_each_write(services, dependencies, patience) {
@@ -772,10 +784,10 @@ def vanish_after_each_write(
             planc.count(planc.aimed_writes()) > 0,
             [
                 # > for one_write in aimed_writes() {
-                planc.for_each(
-                    "one_write",
-                    planc.aimed_writes(),
-                    lambda one_write: planc.sequence(
+                planc.do_for(
+                    action
+                    for one_write in planc.rounds_of("one_write", planc.aimed_writes())
+                    for action in [
                         # > when write_held(one_write) {
                         planc.when(
                             planc.write_held(one_write),
@@ -809,10 +821,13 @@ def vanish_after_each_write(
                                         # > heal dependencies
                                         planc.heal(dependencies),
                                         # > for service in services {
-                                        planc.for_each(
-                                            "service",
-                                            services,
-                                            lambda service: planc.sequence(
+                                        planc.do_for(
+                                            action
+                                            for service in planc.rounds_of(
+                                                "service",
+                                                services,
+                                            )
+                                            for action in [
                                                 # > start service
                                                 planc.start(service),
                                                 # > eventually within patience ready(service)
@@ -820,7 +835,7 @@ def vanish_after_each_write(
                                                     planc.is_ready(service),
                                                     within=patience,
                                                 ),
-                                            ),
+                                            ]
                                         ),
                                     ],
                                 ),
@@ -828,11 +843,11 @@ def vanish_after_each_write(
                                 planc.heal(dependencies),
                             ],
                         ),
-                    ),
+                    ]
                 ),
             ],
         ),
-    )
+    )  # fmt: skip
 
 
 # > fault crash_after_commit(service) {
@@ -1102,10 +1117,10 @@ def reset_after_each_write(service: planc.Expr, callers: planc.Expr) -> planc.Ac
             planc.count(planc.aimed_writes()) > 0,
             [
                 # > for one_write in aimed_writes() {
-                planc.for_each(
-                    "one_write",
-                    planc.aimed_writes(),
-                    lambda one_write: planc.sequence(
+                planc.do_for(
+                    action
+                    for one_write in planc.rounds_of("one_write", planc.aimed_writes())
+                    for action in [
                         # > when write_acknowledged(one_write) {
                         planc.when(
                             planc.write_acknowledged(one_write),
@@ -1114,13 +1129,13 @@ def reset_after_each_write(service: planc.Expr, callers: planc.Expr) -> planc.Ac
                                 planc.cut(service),
                             ],
                         ),
-                    ),
+                    ]
                 ),
             ],
         ),
         # > heal service
         planc.heal(service),
-    )
+    )  # fmt: skip
 
 
 # > fault drop_replies(service, callers) {
@@ -1149,10 +1164,17 @@ def drop_later_replies(service: planc.Expr, callers: planc.Expr) -> planc.Action
     return planc.fault(
         "drop_later_replies",
         # > for into_reply in [280ms, 440ms, 600ms] {
-        planc.for_each(
-            "into_reply",
-            [planc.quantity("280ms"), planc.quantity("440ms"), planc.quantity("600ms")],
-            lambda into_reply: planc.sequence(
+        planc.do_for(
+            action
+            for into_reply in planc.rounds_of(
+                "into_reply",
+                [
+                    planc.quantity("280ms"),
+                    planc.quantity("440ms"),
+                    planc.quantity("600ms"),
+                ],
+            )
+            for action in [
                 # > wait until writes_held() within 1min
                 planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
                 # > slow links of service by 80ms
@@ -1169,9 +1191,9 @@ def drop_later_replies(service: planc.Expr, callers: planc.Expr) -> planc.Action
                 await_answers(planc.let("polls", 20)),
                 # > wait until writes_sent() within 1s
                 planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
-            ),
+            ]
         ),
-    )
+    )  # fmt: skip
 
 
 # > fault drop_requests(service, callers) {

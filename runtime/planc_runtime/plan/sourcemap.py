@@ -2,8 +2,8 @@
 
 Every statement has a source mark in the line above it. It quotes the plan's line, which is then
 looked up in the plan (`planc_vocabulary.source_marks`). Without the plan, a statement has its line
-in the module and the quoted text. Temporary modules have numbers instead: `# :27`, or
-`# other.plan:27` for a line of another file.
+in the module and the quoted text. Temporary modules have numbers instead: `# :27`,
+`# :27-29`, or `# other.plan:27` for a line of another file.
 
 The map is built only when a line must be shown, never when a module is imported. `ast` finds the
 statement around a line, and `tokenize` finds its mark.
@@ -27,7 +27,8 @@ from planc_vocabulary import source_marks
 from planc_vocabulary.module_header import source_in
 from planc_vocabulary.scenario_facts import FACTS_COMMENT
 
-_COMMENT = re.compile(r"#\s*(?P<file>\S.*\.plan)?:(?P<line>\d+)$")
+_COMMENT = re.compile(r"#\s*(?P<file>\S.*\.plan)?:(?P<line>\d+)(?:-\d+)?$")
+_BELOW_A_MARK = (FACTS_COMMENT, source_marks.CONTINUATION)
 _CONFIGS = ("planc.yaml", "planc.yml")
 _OTHER_ROOT_MARKERS = ("pyproject.toml", ".git")
 
@@ -225,10 +226,10 @@ def _marks_above(
     cursor = source_marks.PlanCursor(_read_plan(module, source))
     previous = ("", 0)
     comments = list(filter(_is_comment_line, tokens))
-    facts = {token.start[0] for token in comments if token.string.startswith(FACTS_COMMENT)}
-    for token in comments:
+    skipped = {token.start[0] for token in comments if token.string.startswith(_BELOW_A_MARK)}
+    for token in (each for each in comments if each.start[0] not in skipped):
         comment, below = token.string.rstrip(), token.start[0] + 1
-        while below in facts:
+        while below in skipped:
             below += 1
         if source_marks.is_mark(comment):
             if (text := source_marks.quoted_text(comment)) is not None:

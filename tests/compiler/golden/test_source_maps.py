@@ -14,8 +14,8 @@ from planc_runtime.plan.sourcemap import locate, module_map
 
 CASES = Path(__file__).parent / "cases"
 MODULES = sorted(CASES.glob("*/generated/**/*.py"))
-COMMENT = re.compile(r" *# :(\d+)")
-ACTIONS = re.compile(r"crash|partition|skew|together|pick|repeat|fault|heal|pause|for_each|when")
+COMMENT = re.compile(r" *# :(\d+)(?:-\d+)?")
+ACTIONS = re.compile(r"crash|partition|skew|together|pick|repeat|fault|heal|pause|do_for|when")
 
 
 def calls(tree: ast.Module) -> Iterator[ast.expr | ast.stmt]:

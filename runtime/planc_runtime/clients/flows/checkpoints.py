@@ -17,7 +17,7 @@ class Checkpoint:
     names: dict[str, Any]
 
     def __reduce__(self) -> tuple[Callable[[bytes], Checkpoint], tuple[bytes]]:
-        """Keep the responses in lists and records on the way out of a load's worker process."""
+        """Keep the responses in lists and records when a load's worker process sends it."""
         buffer = io.BytesIO()
         _ResponsePickler(buffer).dump(self.names)
         return _restored, (buffer.getvalue(),)

@@ -390,17 +390,20 @@ async def test_statements(s: planc.Scenario) -> None:
                 within=planc.quantity("2s"),
             ),
             # > for target in [n1, n2] {
-            planc.for_each(
-                "target",
-                planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
-                lambda target: planc.sequence(
+            planc.do_for(
+                action
+                for target in planc.rounds_of(
+                    "target",
+                    planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
+                )
+                for action in [
                     # > pause target for 1s
                     # facts: fault=pause
                     planc.pause(target, seconds=planc.quantity("1s")),
                     # > resume target
                     # facts: fault=resume
                     planc.resume(target),
-                ),
+                ]
             ),
             # > when count(leaders(store)) > 1 {
             planc.when(
@@ -415,7 +418,7 @@ async def test_statements(s: planc.Scenario) -> None:
                     planc.heal(planc.node(store, "n1")),
                 ],
             ),
-        )
+        )  # fmt: skip
 
         # > at 7s rolling_chaos(store, 1s)
         # facts: fault=crash, fault=partition

@@ -76,10 +76,10 @@ def run_all(class_: planc.Expr) -> planc.Action:
     return planc.fault(
         "run_all",
         # > for n in [1, 2] {
-        planc.for_each(
-            "n",
-            [1, 2],
-            lambda n: planc.sequence(
+        planc.do_for(
+            action
+            for n in planc.rounds_of("n", [1, 2])
+            for action in [
                 # > together {
                 planc.together(
                     # > crash any n of class_ for 1s
@@ -88,21 +88,21 @@ def run_all(class_: planc.Expr) -> planc.Action:
                         seconds=planc.quantity("1s"),
                     ),
                     # > for n in [3] {
-                    planc.for_each(
-                        "n",
-                        [3],
-                        lambda n_2: planc.sequence(
+                    planc.do_for(
+                        action
+                        for n_2 in planc.rounds_of("n", [3])
+                        for action in [
                             # > pause any n of class_ for 1s
                             planc.pause(
                                 planc.any_of(n_2, class_, share=False),
                                 seconds=planc.quantity("1s"),
                             ),
-                        ),
+                        ]
                     ),
                 ),
-            ),
+            ]
         ),
-    )
+    )  # fmt: skip
 
 
 # > scenario "import os; print('x')" {
