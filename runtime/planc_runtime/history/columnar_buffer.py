@@ -5,8 +5,6 @@ cause garbage collection pauses in the load generator. Invocations and completio
 separately, with their numbers packed into bytes and their other fields in a flat list.
 """
 
-from array import array
-from collections.abc import Callable, Iterator
 from struct import Struct
 from typing import Any, NamedTuple
 
@@ -46,9 +44,6 @@ class Completion(NamedTuple):
     code: int | str | None = None
 
 
-Late = Callable[[int, float, Completion, Any], None]
-
-_OPEN = Completion()
 _SMALL = frozenset({type(None), bool, int, float})
 _BEGUN = Struct("qddq")
 """The numbers of an invocation: its process, intended time, actual time and event ordinal."""
@@ -60,25 +55,23 @@ _pack_begun, _pack_over = _BEGUN.pack, _OVER.pack
 class Columns:
     """Operations that are not yet materialized. Those before index `first` are already objects."""
 
-    def __init__(self, late: Late) -> None:
-        """Create a buffer. `late` completes an operation that was materialized while it was in
-        flight.
+    def __init__(self, materialized: list[Operation]) -> None:
+        """Create a buffer that continues a list, whose operations may still be in flight.
+
+        It must not refer to its history. With that cycle, each history that a check derives would
+        keep its operations until a full garbage collection.
         """
-        self.first = 0
+        self.first = len(materialized)
         self.events = 0
         """The number of invocations and completions so far, which is the next event ordinal."""
         self.clients: dict[int, int] = {}
         """The first process of a client, by each of its later processes."""
-        self._late = late
+        self._materialized = materialized
         self._rows = 0
         self._clear()
 
     def __len__(self) -> int:
         return self._rows
-
-    def __getstate__(self) -> dict[str, Any]:
-        """Pickle the columns without the callback, which refers to the history."""
-        return {**vars(self), "_late": None}
 
     def begin(
         self,
@@ -100,7 +93,7 @@ class Columns:
         if type(value) not in _SMALL and (type(value) is not str or len(value) >= SPILL_SIZE):
             value = spilled(value)
         if (row := index - self.first) < 0:
-            self._late(index, completed, ending, value)
+            self._end_late(index, completed, ending, value)
             return
         event = self.events
         self.events = event + 1
@@ -119,7 +112,7 @@ class Columns:
     ) -> int:
         """Complete one operation and invoke the next. A large value must be `spilled`."""
         if (over := index - self.first) < 0:
-            self._late(index, now, ending, value)
+            self._end_late(index, now, ending, value)
             return self.begin(invocation, process, args, now, now)
         event, row = self.events, self._rows
         self.events, self._rows = event + 2, row + 1
@@ -133,48 +126,51 @@ class Columns:
         """Record that a client continues as a new process."""
         self.clients[successor] = self.clients.get(process, process)
 
-    def take(self) -> Iterator[Operation]:
-        """Yield the operations as objects and empty the buffer."""
-        requests, over, results = iter(self._requests), self._over, self._results
-        rows = zip(_BEGUN.iter_unpack(self._begun), requests, requests, strict=True)
-        positions = array("q", [-1]) * self._rows
-        for position, (row, _, _) in enumerate(_OVER.iter_unpack(over)):
-            positions[row] = position
-        # Memory grows with the operations, so they share equal times and their empty `extra`.
-        first, no_extra = self.first, dict[str, Any]()
+    def take(self) -> list[Operation]:
+        """Return the operations as objects and empty the buffer."""
+        operations = self._invoked()
+        over, results = self._over, iter(self._results)
         self.first += self._rows
-        self._clear()
-        for index, (numbers, invocation, args) in enumerate(rows, first):
+        self._clear()  # The completions can reuse the memory of the invocations.
+        for (row, completed, ended), ending, value in zip(
+            _OVER.iter_unpack(over), results, results, strict=True
+        ):
+            _complete(operations[row], completed, ended, ending, value)
+        return operations
+
+    def _invoked(self) -> list[Operation]:
+        """Return the operations as they were in flight."""
+        requests = iter(self._requests)
+        rows = zip(_BEGUN.iter_unpack(self._begun), requests, requests, strict=True)
+        # Memory grows with the operations, so they share equal times and their empty `extra`.
+        operations, no_extra = [], dict[str, Any]()
+        for index, (numbers, invocation, args) in enumerate(rows, self.first):
             process, intended, invoked, began = numbers
-            if (position := positions[index - first]) < 0:
-                completed, ended, end, value = None, -1, _OPEN, None
-            else:
-                _, completed, ended = _OVER.unpack_from(over, position * _OVER.size)
-                end, value = results[2 * position], results[2 * position + 1]
             cluster, displays_cluster = invocation.cluster_tag
-            is_spilled = type(value) in STAND_INS or type(args) is SpilledArguments
-            yield (SpilledOperation if is_spilled else Operation)(
+            operation = (SpilledOperation if type(args) is SpilledArguments else Operation)(
                 index,
                 process,
                 invocation.f,
                 args,
                 invoked if intended == invoked else intended,
                 invoked,
-                completed,
-                end.outcome,
-                value,
-                end.error,
-                invocation.workload,
-                end.node,
-                (invocation.extra or {}) | end.extra if end.extra else invocation.extra or no_extra,
+                workload=invocation.workload,
+                extra=invocation.extra or no_extra,
                 began=began,
-                ended=ended,
                 means=invocation.means,
-                error_class=end.error_class,
                 cluster=cluster,
                 displays_cluster=displays_cluster,
-                code=end.code,
             )
+            operations.append(operation)
+        return operations
+
+    def _end_late(self, index: int, completed: float, ending: Completion, value: Any) -> None:
+        """Complete an operation that was materialized while it was in flight."""
+        operation = self._materialized[index]
+        if operation.ended >= 0:
+            raise ValueError(f"operation {index} has already completed")
+        _complete(operation, completed, self.events, ending, value)
+        self.events += 1
 
     def _clear(self) -> None:
         self._rows = 0
@@ -183,3 +179,15 @@ class Columns:
         """The `Invocation` and the arguments of each entry of `_begun`."""
         self._results: list[Any] = []
         """The `Completion` and the value of each entry of `_over`."""
+
+
+def _complete(
+    operation: Operation, completed: float, ended: int, ending: Completion, value: Any
+) -> None:
+    operation.completed, operation.ended, operation.value = completed, ended, value
+    operation.outcome, operation.error, operation.node, operation.error_class, extra, code = ending
+    operation.code = code
+    if extra:
+        operation.extra = operation.extra | extra
+    if type(value) in STAND_INS:
+        operation.__class__ = SpilledOperation

@@ -4,10 +4,9 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from math import inf
 from operator import attrgetter
 from pathlib import Path
-from typing import Any
 
 from planc_host.startup_tuning import CollectionsPaused
-from planc_runtime.history.columnar_buffer import Columns, Completion
+from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.jsonl import SURROGATE_ERRORS, decode, encode
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import PROBE_OF, is_probe
@@ -25,8 +24,7 @@ class History:
 
     def __init__(self, operations: list[Operation] | None = None) -> None:
         self._operations = [] if operations is None else operations
-        self.columns = Columns(self._end_late)
-        self.columns.first = len(self._operations)
+        self.columns = Columns(self._operations)
 
     @property
     def operations(self) -> list[Operation]:
@@ -75,27 +73,19 @@ class History:
     def renumber(self) -> None:
         """Reassign the event ordinals in time order. Events at equal times keep their order."""
         operations = self.operations
-        events = [
-            (o.invoked, o.began, at, False) for at, o in enumerate(operations) if o.began >= 0
-        ]
-        events += [(inf if o.completed is None else o.completed, o.ended, at, True)
-                   for at, o in enumerate(operations) if o.ended >= 0]  # fmt: skip
-        for ordinal, (_, _, at, ends) in enumerate(sorted(events)):
-            if ends:
-                operations[at].ended = ordinal
+        # An event is a position in these lists. Tuples would take half as much as the operations.
+        ordinals = [*(o.began, o.ended) for o in operations]
+        times = [*(o.invoked, inf if o.completed is None else o.completed) for o in operations]
+        events = [event for event, ordinal in enumerate(ordinals) if ordinal >= 0]
+        events.sort(key=ordinals.__getitem__)
+        del ordinals
+        events.sort(key=times.__getitem__)
+        for ordinal, event in enumerate(events):
+            if event % 2:
+                operations[event // 2].ended = ordinal
             else:
-                operations[at].began = ordinal
+                operations[event // 2].began = ordinal
         self.columns.events = len(events)
-
-    def _end_late(self, index: int, completed: float, ending: Completion, value: Any) -> None:
-        operation = self._operations[index]
-        operation.outcome, operation.error, operation.node = ending[:3]
-        operation.error_class, operation.code = ending.error_class, ending.code
-        if ending.extra:
-            operation.extra = operation.extra | ending.extra
-        operation.completed = completed
-        operation.keep(value)
-        self.end(operation)
 
     def _next_event(self) -> int:
         self.columns.events += 1

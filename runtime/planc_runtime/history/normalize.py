@@ -40,7 +40,10 @@ def normalize_operation(operation: Operation) -> Operation:
     if means is None:
         verb = canonical_verb(operation.f)
         return operation if verb == operation.f else _with_verb(operation, verb, args)
-    return _with_verb(operation, means.verb, type(args)(args[each] for each in means.order))
+    # Most operations need only another name, and their copies can share the arguments.
+    if (order := means.order) != tuple(range(len(args))):
+        args = type(args)(args[each] for each in order)
+    return _with_verb(operation, means.verb, args)
 
 
 def _with_verb(own: Operation, verb: str, args: tuple[object, ...]) -> Operation:

@@ -142,7 +142,9 @@ def _shown(value: Any) -> str:
 
 def chosen(columns: Columns, evidence: Collection[int], limit: int) -> Sequence[int]:
     """Return the positions of the operations to show, in order of intended start."""
-    order = sorted(range(len(columns)), key=lambda i: (columns.due[i], columns.index[i]))
+    # Pairs as the keys of one sort would take twice the memory of all columns.
+    order = sorted(range(len(columns)), key=columns.index.__getitem__)
+    order.sort(key=columns.due.__getitem__)
     if len(order) <= limit:
         return order
     requests: dict[int, list[int]] = {}

@@ -6,6 +6,7 @@ the record gets what has changed just before each such look.
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from heapq import nlargest
 from math import inf
 
 from planc_runtime.engine.judge.rejected_load import SUCCESSES
@@ -182,7 +183,8 @@ def lag_p99(load: LoadStats) -> float | None:
     """Return the 99th percentile of the generator's lag."""
     if not load.lags:
         return None
-    return sorted(load.lags)[min(len(load.lags) - 1, int(len(load.lags) * 0.99))]
+    # Sorting would make an object of each lag of a long load.
+    return nlargest(len(load.lags) - int(len(load.lags) * 0.99), load.lags)[-1]
 
 
 def _division(number: int, division: Division) -> DivisionFacts:
