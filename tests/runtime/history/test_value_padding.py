@@ -3,11 +3,13 @@
 import json
 import tracemalloc
 from dataclasses import asdict, replace
+from unittest.mock import Mock
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from planc_runtime.engine.summary.recorded_tokens import recorded_tokens
 from planc_runtime.errors import CannotRun
 from planc_runtime.history import History, Operation, Outcome, padding_compression
 from planc_runtime.history.columnar_buffer import Completion, Invocation
@@ -108,3 +110,17 @@ def test_reads_of_one_value_share_it_and_a_damaged_one_stays_damaged():
     first, second, damaged = (each.value for each in history)
     assert first is second
     assert damaged.endswith("y")
+
+
+@pytest.mark.parametrize(("end", "is_searched_whole"), [("x", False), ("y", True)])
+def test_padding_is_not_searched_for_the_names_of_secrets(end, is_searched_whole):
+    value, lengths = "1.".ljust(SIZE, "x") + end, []
+
+    def credentials(client, name, calls):
+        lengths.extend(len(each) for call in calls for each in call)
+        return set()
+
+    client = Mock(operations={})
+    write = Operation(0, 0, "write", ("k", value), 0.0, 0.0, workload="w")
+    assert not list(recorded_tokens([(client, write)], Mock(credentials=credentials)))
+    assert (max(lengths) == len(value)) is is_searched_whole

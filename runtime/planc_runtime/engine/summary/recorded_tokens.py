@@ -6,10 +6,12 @@ from collections.abc import Iterable, Iterator
 from planc_runtime.clients.issued_tokens import Place, place_of, place_of_result, tokens_in
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.history.operation import Operation
+from planc_runtime.history.padding_compression import without_padding
 from planc_runtime.plan.declarations.entities import Client
 
 _MADE_UP = re.compile(r"(\w+-)*\d{1,7}x*")
 """The keys and the values with which a load fills the parameters of its operations."""
+_LONGEST = 1 << 16
 
 
 def recorded_tokens(
@@ -42,7 +44,14 @@ def _place(client: Client, operation: Operation, position: int, clients: ClientF
     if (place := max(map(place_of, names), default=Place.ORDINARY)) is Place.CREDENTIAL:
         return place
     # A value that is known as a secret already would be masked in any place.
-    arguments = [*operation.args]
+    arguments = [_shortened(each) for each in operation.args]
     arguments[position] = placeholder = f"argument-{position}-of-{client.name}-{operation.f}"
     is_sent = placeholder in clients.credentials(client, operation.f, [arguments])
     return Place.CREDENTIAL if is_sent else place
+
+
+def _shortened(argument: object) -> object:
+    """Padding names no secret, and a search for names in 64 MiB of it would take a minute."""
+    if isinstance(argument, str) and len(argument) > _LONGEST and without_padding(argument):
+        return argument[:_LONGEST]
+    return argument
