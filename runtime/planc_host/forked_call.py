@@ -31,6 +31,7 @@ class ForkDied(Exception):
     def __init__(self, status: int) -> None:
         code = os.waitstatus_to_exitcode(status)
         super().__init__(f"exit status {code}" if code >= 0 else f"signal {-code}")
+        self.was_killed = code == -KILL
 
 
 class _Kind(Enum):

@@ -35,6 +35,7 @@ _PLANC = str(Path(sys.executable).with_name("planc"))
 _RUN = "run -n 1 plans/main.plan"
 _INCONCLUSIVE = 3
 _READ = 'call kv.read("a")'
+_FEW_WRITES = "mix read 99%, write 1%"
 _WRITER = """
 import store
 
@@ -75,6 +76,25 @@ def writes(count: int, clients: int) -> str:
     return load(
         f"clients {clients}", f"operations {count}", "keys 1 uniform", "mix write 100%", size
     )
+
+
+def checked(count: int) -> str:
+    """Return a plan whose checks need a normalized copy of each operation."""
+    declarations = f"""
+client names {{
+  get(k)    GET "/values/{{k}}" returns json.value
+  put(k, v) PUT "/values/{{k}}" json {{ value: v }}
+}}
+workload load on stores {{
+  client names
+  clients 4
+  rate 2000/s
+  operations {count}
+  keys 20 uniform
+}}
+"""
+    checks = "expect history is linearizable\nexpect no acknowledged write is lost"
+    return plan(f"run load {{ at 1s pause n1 for 100ms }}\n{checks}", declarations)
 
 
 def transactions(steps: int) -> str:
@@ -127,7 +147,13 @@ ROWS = (
     Row("rate", limits.RATE, lambda n: load(f"rate {n}/s", "operations 200")),
     Row("keys", limits.KEYS, lambda n: load(f"keys {n} uniform", "operations 20")),
     Row("ranked-keys", limits.RANKED_KEYS, lambda n: load(f"keys {n} zipf", "operations 20")),
-    Row("operations", limits.OPERATIONS, lambda n: load(f"operations {n}")),
+    Row("operations", limits.OPERATIONS, lambda n: load("rate 2000/s", f"operations {n}")),
+    Row("checked-operations", limits.OPERATIONS, checked),
+    Row(
+        "large-reads",
+        limits.OPERATIONS,
+        lambda n: load(f"operations {n}", "keys 1 uniform", "values size 1MiB", _FEW_WRITES),
+    ),
     Row(
         "string",
         limits.VALUE_SIZE,

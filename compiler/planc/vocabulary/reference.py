@@ -44,9 +44,15 @@ long as its `timeout`.
 A duration, or a number of repetitions or runs, takes time in proportion to its amount. Near its
 limit, that can be hours even on `sim`.
 
-The host may set lower bounds. Each operation takes up to 1 kB of memory, so a day at 200/s needs
-10 GB or more. If the host cannot hold the operations of a `run`, the verdict is *error* before the
-load begins.
+The host may set lower bounds, because every operation stays in memory until its run ends. One with
+short values takes [about 0.6 kB](../evidence.md#speed), or 0.85 kB if the history is checked. A day
+at 200/s therefore needs 10 to 15 GB. What happens on a smaller host depends on when that shows:
+
+| memory is lacking for | what happens |
+| --- | --- |
+| the operations that a `run` declares | The load does not begin, and the verdict is *error*. |
+| storing the operations so far | planc stops the load with *error*, and stores its history. |
+| a check after the load | The kernel kills the run, without a history. planc names the signal. |
 
 The values of `values size` take no memory in the history, until a check such as `linearizable`
 holds each written value once. Any other large reply goes to the disk.

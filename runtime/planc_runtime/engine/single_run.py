@@ -1,5 +1,6 @@
 """One run of a scenario on a backend, from its empty folder to its written summary."""
 
+import gc
 import os
 import time
 from collections import Counter
@@ -75,6 +76,9 @@ lazy from planc_runtime.engine.summary.early_endings import (
     record_error,
 )
 
+LONG_HISTORY = 50_000
+"""The number of operations from which their memory is worth the time of a garbage collection."""
+
 
 def run_once(
     config: ScenarioConfig, parameters: Mapping[str, Any], summary: ScenarioSummary
@@ -128,6 +132,7 @@ class _Run:
         self._coverage = _coverage_of(config.declaration, config.options, work.path)
         self._began = time.perf_counter()
         self._stopwatch: Stopwatch | None = None
+        self._operations = 0
 
     def carry_out(self) -> FinishedRun:
         try:
@@ -136,7 +141,10 @@ class _Run:
         except BaseException as error:
             return self._conclude(error)
         if not traits_of(self._config.options.backend).simulated:
-            return self._execute(backend, self._config, settings)
+            run = self._execute(backend, self._config, settings)
+            if self._operations >= LONG_HISTORY:
+                gc.collect()  # The engine's cycles would keep the history during the next run.
+            return run
         execute = partial(self._execute_in_fork, backend)
         while True:
             try:
@@ -223,6 +231,7 @@ class _Run:
             self._config.builds.release()
             summary.wall = time.perf_counter() - self._began
             summary.time_use = self._stopwatch.time_use() if self._stopwatch else None
+            self._operations = len(self._notes.run_results.record.history)
             run = write_run(self._work, options, FinishedRun(summary, self._notes), self._coverage)
         if isinstance(error, KeyboardInterrupt):
             in_parent(hold_interrupt)

@@ -9,12 +9,14 @@ This fast path exists because Python's function calls dominate the cost of a loa
 """
 
 import asyncio
+from array import array
 from collections.abc import Callable, Coroutine, Iterator, Sequence
 from contextvars import Context
 from dataclasses import dataclass, field
 from math import inf
 from typing import Any, Protocol
 
+from planc_runtime.errors import CannotRun
 from planc_runtime.history.columnar_buffer import Columns, Completion
 from planc_runtime.history.spilled_values import SPILL_SIZE, spilled
 from planc_runtime.interfaces.client import (
@@ -33,10 +35,15 @@ from planc_runtime.workloads.operation_generator import (
     invocation_of,
 )
 from planc_runtime.workloads.spec import LoadSpec, Ramp
+lazy from planc_runtime.workloads.history_size import require_memory_to_go_on
 lazy from planc_runtime.workloads.request_journal import FlowJournal
 
 ATTENTION = 0.05
 """Seconds after which a client leaves the fast path once, to change its node."""
+MEMORY_INTERVAL = 50_000
+"""The number of operations between two checks of the host's memory. A timer would be an event in a
+simulation, and so change its history.
+"""
 _IDENTITY = frozenset({"client", "sequence", "token"})
 """The roles of arguments by which a service recognizes a client."""
 _IF_LARGE = slice(SPILL_SIZE, SPILL_SIZE + 1)
@@ -57,7 +64,7 @@ class LoadStats:
     sent: int = 0
     given_up: int = 0
     """Operations that were never sent, because no client was free before their timeout."""
-    lags: list[float] = field(default_factory=list)
+    lags: array[float] = field(default_factory=lambda: array("d"))
     """The load generator's own delay for each due operation, in seconds."""
     outcomes: dict[Outcome, int] = field(default_factory=lambda: dict.fromkeys(Outcome, 0))
     contends: bool = False
@@ -103,6 +110,26 @@ class LoadContext:
     """The task group for operations on the slow path."""
     done: asyncio.Future[None]
     """Completes when all clients have finished."""
+    next_memory_check: int = field(init=False)
+    """An index in the history."""
+
+    def __post_init__(self) -> None:
+        self._plan_memory_check()
+
+    def check_memory(self) -> None:
+        """Abort the workload while the host still has the memory to store its history."""
+        self._plan_memory_check()
+        # Each process of the load has sent about as much as this one.
+        sent, buffered = self.load.sent * self.spec.parts, len(self.columns) * self.spec.parts
+        try:
+            require_memory_to_go_on(self.spec.name, sent, buffered)
+        except CannotRun as error:
+            self.fail(error)
+
+    def _plan_memory_check(self) -> None:
+        """Count over the whole history, which many short loads can fill as well."""
+        recorded = self.columns.first + len(self.columns)
+        self.next_memory_check = (recorded // MEMORY_INTERVAL + 1) * MEMORY_INTERVAL
 
     def fail(self, error: Exception) -> None:
         """Abort the workload with an unexpected exception."""
@@ -246,6 +273,8 @@ class Client:
         kind, args = self._op = (choose or self._next)(process)
         self._index = self._begin(kind.invocation, process, args, intended, now)
         self._run.load.sent += 1
+        if self._index >= self._run.next_memory_check:
+            self._run.check_memory()
         self._send(kind.name, args, now)
 
     def _fail_back(self, failback: FailsBack, now: float) -> None:
@@ -324,6 +353,8 @@ class Client:
                 self._index = go_on(self._index, now, ending, value, kind.invocation, process, args)
                 self.served_ok += 1
                 load.sent += 1
+                if self._index >= run.next_memory_check:
+                    run.check_memory()
                 following = senders.get(kind.name)
                 if following is not None and following.connection is connection:
                     try:

@@ -73,10 +73,13 @@ def run_isolated(
         try:
             return call_in_fork(partial(_run, execute, config, files, learn), callbacks=callbacks)
         except ForkDied as end:
-            raise NotIsolated(
-                f"the process of the simulation ended with {end}",
-                help="if C code of a node has crashed it, run the scenario on `local`",
-            ) from None
+            help = (
+                "check whether the host ran out of memory, as it can after a long load"
+                if end.was_killed
+                else "if C code of a node has crashed it, run the scenario on `local`"
+            )
+            message = f"the process of the simulation ended with {end}"
+            raise NotIsolated(message, help=help) from None
 
 
 def _run(

@@ -43,9 +43,9 @@ lazy from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 lazy from planc_runtime.engine.clients.forgotten_keys import mark_forgotten_keys
 lazy from planc_runtime.engine.loads.divisions import DivisionWatcher
 lazy from planc_runtime.engine.loads.flow_claims import FlowClaims
-lazy from planc_runtime.engine.loads.history_size import require_memory
 lazy from planc_runtime.engine.loads.process_pool import drive_in_processes
 lazy from planc_runtime.engine.loads.subscriptions import SubscriptionRunner
+lazy from planc_runtime.workloads.history_size import require_memory
 
 _MANY = 1_000_000
 """The number of operations from which the memory for their history may be lacking."""

@@ -1,5 +1,6 @@
 """Tests of measures, windows, known weaknesses, final reads and inconclusive runs."""
 
+from array import array
 from typing import Any
 
 import pytest
@@ -198,7 +199,7 @@ def test_a_lagging_load_generator_is_inconclusive(
 ) -> None:
     """The tolerated lag is smaller for service levels than for safety properties."""
 
-    lag = lag_p99(LoadStats("load", lags=[0.0] * 90 + [late] * 10))
+    lag = lag_p99(LoadStats("load", lags=array("d", [0.0] * 90 + [late] * 10)))
     block = BlockFacts(0, 0.0, 1.0, (LoadFacts("load", 1.0, 100, 100, 0, lag, False, ()),), True)
     finding = Finding(0, Heading("", "", concern), Verdict(Result.PASSED, ""), None)
     found = list(RunDoubts(RunRecord(), [finding]).slow_generators([block]))
