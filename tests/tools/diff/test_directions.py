@@ -47,6 +47,11 @@ ALL_OK = 'all(r.outcome == "ok" for r in load.requests'
 READ = 'expect call api.read("a") on n1 has value == 1'
 REPORT = "expect call api.fetch(1) has code == 200"
 SAFE = "expect no acknowledged write is lost"
+LINEARIZABLE = "expect history is linearizable"
+CRASHED = f"{RUN} {{ at 2s crash n1 for 1s }}; {SAFE}"
+ROWS = "let rows = call api.fetch(1); expect all(r.price > 0 for r in rows"
+PAGE = 'let page = http GET "{url(n1)}/"'
+TEXT = 'expect call api.read("a") has value matches'
 
 
 def changes(folder, old, new):
@@ -126,13 +131,71 @@ STRONGER = {
     "a tolerance": ("expect n1.status.jobs in 100 +/- 5", "+/- 5", "+/- 2"),
     "no guard": (f"when n1.running {{ {READ} }}", f"when n1.running {{ {READ} }}", READ),
     "a new last call": (READ, READ, f"{READ}; {REPORT}"),
-    "a call before a measure": (f"{RUN}; expect p99 latency < 1s", "; e", f"; {REPORT}; e"),
-    "a longer load under a property": (f"{RUN}; {SAFE}", "9s", "90s"),
-    "more load without any error": (f"{RUN}; expect error rate == 0%", "10/s", "90/s"),
-    "more load under all": (f"{RUN}; expect {ALL_OK})", "10/s", "90/s"),
-    "a fault in a load": (f"{RUN}; {SAFE}", "10/s", "10/s { at 2s crash n1 for 1s }"),
+    "a new last status": (READ, READ, f"{READ}; expect n1.status.jobs > 1"),
+    "a new last load": (READ, READ, f"{READ}; {RUN}"),
+    "a new last fault": (READ, READ, f"{READ}; crash n1 for 1s"),
+    "a measure after a fault": (CRASHED, SAFE, f"{SAFE}; expect max latency < 1s"),
+    "a property without final reads": (f"{RUN}; {SAFE}", SAFE, f"{SAFE}; {LINEARIZABLE}"),
+    "an invariant in a load": (CRASHED, "n1 for 1s }", "n1 for 1s; always n2.status.term < 9 }"),
+    "a deadline of a call": (f"{READ}; {REPORT}", READ, f"within 1s {{ {READ} }}"),
+    "a deadline of a last start": ("restart n1", "restart n1", "within 9s { restart n1 }"),
+    "a timeout of required calls": (f"{READ}; {REPORT}", "timeout 1s", "timeout 500ms"),
+    "another field of the same status": (
+        f"expect n1.status.jobs > 1; {READ}",
+        "jobs > 1",
+        "jobs > 1 and n1.status.term > 1",
+    ),
+    "a wider filter of rows": (f"{ROWS} if r.size < 5)", "< 5", "< 9"),
+    "no filter of a field that is checked": (f"{ROWS} if r.price > -5)", " if r.price > -5", ""),
+    "a longer part of a header": (f'{PAGE}; expect page.headers["a"] contains "b"', '"b"', '"a/b"'),
+    "a prefix for a part": (f'{PAGE}; expect page.text contains "b"', "contains", "starts with"),
+    "a timeout of a request": (f"{RUN}; {PAGE} timeout 9s", "timeout 9s", "timeout 2s"),
+    "a narrower pattern": (f'{TEXT} "^[a-z]{{{{1,50}}}}$"', "1,50", "1,45"),
 }
 HIDING = {
+    "more load without any error": (f"{RUN}; expect error rate == 0%", "10/s", "90/s"),
+    "a longer load under a property": (f"{RUN}; {LINEARIZABLE}", "9s", "90s"),
+    "a fault in a load": (f"{RUN}; {SAFE}", "10/s", "10/s { at 2s crash n1 for 1s }"),
+    "a fault after a load": (RUN, RUN, f"{RUN}; restart n1"),
+    "a deadline while a fault may start a node": (
+        f'crash n1 after it writes "log" for 1s; {READ}; {REPORT}',
+        READ,
+        f"within 9s {{ {READ} }}",
+    ),
+    "a harder fault": (f"slow links of n1 by 5ms; {READ}", "5ms", "50ms"),
+    "a read in a load": (RUN, RUN, f"{RUN} {{ always {REPORT.removeprefix('expect ')} }}"),
+    "a call after a load": (f"{RUN}; expect p99 latency < 1s", "; e", f"; {REPORT}; e"),
+    "final reads after a fault": (CRASHED, SAFE, f"{SAFE}; {LINEARIZABLE}"),
+    "a timeout of a load": (f"{RUN}; expect {ALL_OK})", "timeout 1s", "timeout 500ms"),
+    "a timeout of a repeated call": (
+        "eventually within 9s call api.fetch(1) has code == 200",
+        "timeout 1s",
+        "timeout 500ms",
+    ),
+    "a status of another node": (
+        "restart n2; expect n1.status.jobs > 1",
+        "jobs > 1",
+        "jobs > 1 and n2.status.term > 1",
+    ),
+    "two statuses in another order": (
+        "expect n1.status.jobs > 1; expect n2.status.jobs > 1",
+        "n1.status.jobs > 1; expect n2",
+        "n2.status.jobs > 1; expect n1",
+    ),
+    "a comparison with another type": (f'{TEXT} "a"', 'matches "a"', "== 5"),
+    "an inequality with another type": (READ.replace("== 1", '!= "a"'), '!= "a"', "== 1"),
+    "a field that an until no longer reads": (
+        "let r = call api.fetch(1) until value.a > 1 or value.b > 1 within 5s",
+        "value.a > 1 or ",
+        "",
+    ),
+    "a number for a pattern": (f'{TEXT} "^1"', 'matches "^1"', "> 100"),
+    "a field that fewer items need": (
+        f"{ROWS.replace('all(', 'any(')})",
+        "in rows)",
+        "in rows if r.size > 1)",
+    ),
+    "a pattern without an automaton": (f'{TEXT} "a(?!b)"', "a(?!b)", "a(?!c)"),
     "a higher rate under an average": (f"{RUN}; expect availability >= 97%", "10/s", "60/s"),
     "a longer run under an average": (f"{RUN}; expect p90 latency < 1s", "9s", "90s"),
     "more load under a count": (f"{RUN}; expect count(load.requests) > 50", "10/s", "60/s"),
@@ -219,6 +282,7 @@ SAME = {
         "let fast = [r for r in load.requests if r.latency < 1s]; "
         'expect all(r.outcome == "ok" for r in fast)',
     ),
+    "a mark that no previous window names": (RUN, RUN, f'{RUN} {{ at 1s mark "a" }}'),
     "a parameter of a flow": (
         'call api.buy("a")',
         "buy(v) flow {\n    let id = call order(v)",
@@ -269,7 +333,7 @@ def test_another_spelling_passes(tmp_path, edit):
 
 
 @pytest.mark.parametrize(
-    "checks", ["expect n1.status.jobs > 2", "expect n1.running; expect n1.status.jobs > 1"]
+    "checks", ["expect n1.status.jobs > 2", "expect n1.status.jobs > 1; expect n1.running"]
 )
 def test_a_stricter_check_without_its_guard_passes(tmp_path, checks):
     guarded = "when n1.running { expect n1.status.jobs > 1 }"
@@ -302,7 +366,7 @@ def test_one_edit_is_one_entry(tmp_path, head, body, part, replacement):
 
 @pytest.mark.parametrize(
     ("nodes", "label"),
-    [("n1, n2", "weaker"), ("store - [n1, n2, n3, n4]", "weaker"), ("store - n1", "stronger")],
+    [("n1, n2", "weaker"), ("store - [n1, n2, n3, n4]", "weaker"), ("store - n1", "different")],
 )
 def test_the_default_clients_follow_the_nodes_of_a_workload(tmp_path, nodes, label):
     old, new = versions(RUN, "  client api\n", f"  client api\n  nodes {nodes}\n")

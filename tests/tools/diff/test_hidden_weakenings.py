@@ -92,15 +92,8 @@ def test_a_check_whose_time_moves_before_a_fault_is_weaker(tmp_path: Path) -> No
     assert Verdict.WEAKER not in verdicts(tmp_path, old, old.replace("8s", "7s"))
 
 
-@pytest.mark.parametrize(
-    ("run", "expected"),
-    [
-        ("run tests for 60s", Verdict.DIFFERENT),
-        ("run tests", Verdict.STRONGER),
-        ("run load for 60s", Verdict.STRONGER),
-    ],
-)
-def test_a_fault_excuses_the_tests_of_a_load(run: str, expected: Verdict, tmp_path: Path) -> None:
+@pytest.mark.parametrize("run", ["run tests for 60s", "run tests", "run load for 60s"])
+def test_a_new_or_longer_fault_in_a_load_can_hide_a_defect(run: str, tmp_path: Path) -> None:
     short, long = (f"{run} {{ at 1s pause n1 for {each} }}" for each in ("1s", "2s"))
 
-    assert verdicts(tmp_path, run, short) == verdicts(tmp_path, short, long) == [expected]
+    assert verdicts(tmp_path, run, short) == verdicts(tmp_path, short, long) == [Verdict.DIFFERENT]

@@ -4,7 +4,7 @@ import pytest
 
 from planc.pipeline.diff_snapshots import snapshots
 from planc.tools.diff import compare
-from planc.tools.diff.change import STRONGER, WEAKER
+from planc.tools.diff.change import DIFFERENT, WEAKER
 
 PLAN = """plan "p"
 service app {
@@ -51,7 +51,7 @@ def verdicts(folder, old, new):
 )
 def test_fewer_victims_are_weaker(tmp_path, more, fewer):
     assert verdicts(tmp_path / "less", more, fewer) == {WEAKER}
-    assert verdicts(tmp_path / "more", fewer, more) == {STRONGER}
+    assert verdicts(tmp_path / "more", fewer, more) == {DIFFERENT}
 
 
 def test_a_sum_is_a_list(tmp_path):

@@ -215,4 +215,4 @@ def test_an_edit_that_adds_no_exemption_names_none(edit: Edit, tmp_path: Path) -
 def test_only_the_responsible_change_gets_the_caveat(tmp_path: Path) -> None:
     found = changes(tmp_path, beside(f"at 1s {FLIP} n1\nat 5s isolate n2 for 1s"))
 
-    assert [each.verdict for each in found] == [Verdict.DIFFERENT, Verdict.STRONGER]
+    assert [caveat_of(table.DAMAGED_FILES) in each.subject for each in found] == [True, False]

@@ -269,6 +269,7 @@ def test_an_invariant_that_begins_after_the_faults_is_weaker(tmp_path: Path) -> 
     [
         ("  timeout 1s", "  timeout 500ms"),
         ("nodes 3 of", "nodes 5 of"),
+        ("in [1, 2]", "in [1, 2, 3]"),
         ("10/s to 100/s", "50/s to 500/s"),
         ("crash n2 for 5s", "crash n2 for 6s"),
         ("run load for 5s\n", "run load for 50s\n"),
@@ -283,7 +284,7 @@ def test_an_edit_that_can_hide_a_defect_is_not_stronger(old: str, new: str, tmp_
     ("old", "new"),
     [
         ("< 800ms", "< 80ms"),
-        ("in [1, 2]", "in [1, 2, 3]"),
+        ("[10%]", "[10%, 5%]"),
     ],
 )
 def test_an_edit_that_hides_nothing_is_stronger(old: str, new: str, tmp_path: Path) -> None:

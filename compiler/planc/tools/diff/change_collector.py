@@ -5,16 +5,22 @@ A change is reported where a reader would look for it. If a line is unchanged an
 a `let` in it differs, `Differ.add` attributes the change to that `let`.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import count
 from typing import Any
 
 from planc import model as m
 from planc.source.span import Span
-from planc.tools.diff.change import DIFFERENT, STRONGER, Change, Verdict, combine_verdicts
-from planc.tools.diff.conditions.stricter_edit_caveats import Caveat, either
+from planc.tools.diff.change import DIFFERENT, NEUTRAL, STRONGER, Change, Verdict, combine_verdicts
+from planc.tools.diff.conditions import condition_reads, strictness
+from planc.tools.diff.conditions.stricter_edit_caveats import (
+    Caveat,
+    always,
+    either,
+    wait_for_values,
+)
 from planc.tools.diff.normalization.canonical_form import Canonicalizer, Env, Form
 from planc.tools.diff.normalization.model_fields import ranked_fields
 from planc.tools.diff.revisions.revision_snapshot import Revision
@@ -93,7 +99,7 @@ class Differ:
     @property
     def caveat(self) -> Caveat:
         """The combined caveat of all changes that were found."""
-        return either(*(each.caveat for each in self.found if each.caveat))
+        return either(*(each.caveat for each in self.found))
 
     def new_local(self) -> Form:
         """Return a new form that represents a local name in both revisions."""
@@ -172,6 +178,37 @@ class Differ:
         is_reported = any(each.change.verdict is DIFFERENT for each in self.found[first:])
         if not is_reported and self.differ_unranked(old, new, scope):
             self.add(DIFFERENT, kind, subject, old, new, scope)
+        if isinstance(old, m.Statement) and isinstance(new, m.Statement):
+            self._compare_reads(first, old, new, scope)
+
+    def _compare_reads(self, first: int, old: m.Statement, new: m.Statement, scope: Scope) -> None:
+        """Give the first change of a line a caveat if the line now reads other values."""
+        found = self.found[first:]
+        if not found or any(each.change.verdict not in (STRONGER, NEUTRAL) for each in found):
+            return
+        fewer, more = self.fewer_reads([old], [new], scope), self._more_waits(old, new, scope)
+        if fewer or more:
+            change = found[0].change.changed(verdict=STRONGER)
+            caveat = either(found[0].caveat, fewer, more)
+            self.found[first] = replace(found[0], change=change, caveat=caveat)
+
+    def fewer_reads(
+        self, old: Iterable[m.Statement], new: Iterable[m.Statement], scope: Scope
+    ) -> Caveat | None:
+        """Return a caveat if some lines no longer demand that a value exists and has its type."""
+        before = [*condition_reads.reads_of(self.old_canon, each, scope.old) for each in old]
+        after = [*condition_reads.reads_of(self.new_canon, each, scope.new) for each in new]
+        if (lost := condition_reads.lost_read(before, after)) is None:
+            return None
+        name = self.old.text(lost.part.span)
+        return always(f"it may no longer fail if `{name}` is missing or has the wrong type")
+
+    def _more_waits(self, old: m.Statement, new: m.Statement, scope: Scope) -> Caveat | None:
+        before = condition_reads.awaited_by(self.old_canon, old, scope.old)
+        added = condition_reads.awaited_by(self.new_canon, new, scope.new) - before
+        if all(any(strictness.is_part(each, whole) for whole in before) for each in added):
+            return None
+        return wait_for_values(new, old)
 
     def differ_unranked(self, old: m.Part, new: m.Part, scope: Scope) -> bool:
         """Return whether two parts differ in a field for which no comparison has a rule."""

@@ -6,11 +6,12 @@ match entities -> compare headers, scenarios and declarations -> attribute chang
                -> merge the changes of one edit -> apply the acceptances -> sort
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from planc import model as m
 from planc.diagnostics import Diagnostic
+from planc.model.scenario_facts import services_of
 from planc.source.span import Span
 from planc.tools.diff.acceptance.acceptances import with_acceptances
 from planc.tools.diff.acceptance.accepted_advisories import compare_accepted_advisories
@@ -201,22 +202,8 @@ class _Comparator:
         """Return all parts of a current scenario, or none if it was removed."""
         if scenario_ref not in self._parts:
             found = self._scenarios.get(scenario_ref)
-            parts = list(m.walk_scenario(found.plan, found.scenario)) if found else []
-            self._parts[scenario_ref] = [*parts, *self.loads(parts)]
+            self._parts[scenario_ref] = _parts_of(found) if found else []
         return self._parts[scenario_ref]
-
-    def loads(self, parts: Iterable[m.Part]) -> Iterator[m.Part]:
-        """Yield the workloads with their clients and flows, and the test commands that repeat."""
-        for run in (each for each in parts if isinstance(each, m.Run)):
-            for load in (self.new.declarations.get(each.key) for each in run.workloads):
-                if isinstance(load, m.Suite) and run.duration is not None:
-                    yield load
-                elif isinstance(load, m.Workload):
-                    yield load
-                    client, mix = self.new.declarations.get(load.client.key), dict(load.mix)
-                    if isinstance(client, m.Client):
-                        sent = (e.action for e in client.operations if not mix or mix.get(e.name))
-                        yield from (client, *(each for each in sent if isinstance(each, m.Flow)))
 
     def files_of_services(self) -> None:
         reported: set[str] = set()
@@ -352,6 +339,11 @@ class _Comparator:
             content=self.contents.of_let(new),
         )
         self.found.append(change)
+
+
+def _parts_of(found: LocatedScenario) -> list[m.Part]:
+    plan, scenario = found.plan, found.scenario
+    return [*m.walk_scenario(plan, scenario), *services_of(plan, scenario)]
 
 
 def _with_caveat(change: Change) -> Change:

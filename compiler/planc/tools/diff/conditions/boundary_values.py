@@ -2,16 +2,17 @@
 which is stricter.
 
 All values between two consecutive constants behave alike, so one of them represents the interval.
-`regex_samples` provides the strings.
+Likewise, `pattern_automata` provides one string for each combination of searches that succeed.
 """
 
 import math
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from itertools import pairwise
+from itertools import combinations, pairwise
 from typing import Any
 
-from planc.tools.diff.conditions import regex_samples
+from planc.tools.diff.conditions import pattern_automata
 from planc.tools.diff.normalization.canonical_form import Form
 from planc_formats.json_schema.normal_form import is_number
 
@@ -19,6 +20,8 @@ UNKNOWN: Any = sentinel("UNKNOWN")
 """Represents a value that is only known at run time."""
 MEASURED = "what is measured"
 """The head of the form that represents a measure of the run. The measure's type follows it."""
+_MOST_PARTS = 10
+"""A list can have any subset of the values that are sought in it."""
 _TEXT_FUNCTIONS = ("lower", "upper", "text", "decode", "log", "file", "str", "url", "endpoint")
 
 
@@ -27,7 +30,7 @@ class Comparands:
     """The constants and patterns with which one subject is compared."""
 
     constants: list[Any] = field(default_factory=list)
-    patterns: list[str] = field(default_factory=list)
+    patterns: list[pattern_automata.Pattern] = field(default_factory=list)
     parts: list[Any] = field(default_factory=list)
     """The values that `in` or `contains` searches for in the subject."""
 
@@ -79,24 +82,41 @@ def items(form: Form) -> tuple[Form, ...]:
 # --- boundary values ---
 
 
-def boundary_values(form: Form, seen: Comparands) -> list[Any]:
-    """Return the values of a subject on which conditions may disagree."""
+def boundary_values(form: Form, seen: Comparands) -> list[Any] | None:
+    """Return values that stand for all values of a subject, or None if no short list does."""
     constants = [*_bounds(each) for each in seen.constants]
     numbers = {each for each in constants if is_number(each)}
     found: list[Any] = list(_numeric_boundaries(numbers, *_range(form))) if numbers else []
     others = [each for each in constants if not is_number(each)]
-    strings = [each for each in others if isinstance(each, str)]
-    parts = [each for each in seen.parts if isinstance(each, str)]
-    if strings or parts or seen.patterns or None in others:
-        found += regex_samples.examples(seen.patterns, [*strings, *parts])
-    if seen.parts and not _is_text(form):
-        found += [[], list(seen.parts), *([each] for each in seen.parts)]
+    words = [each for each in others if isinstance(each, str)]
+    if seen.parts or seen.patterns:
+        # A search also accepts a number or a record, whose text no other constant predicts.
+        is_only_text = all(isinstance(each, str | None) for each in constants)
+        if not is_only_text or (searched := _searched_values(form, seen, words)) is None:
+            return None
+        found += searched
+    if words or None in others:
+        found += [*words, "~" + max(words, key=len, default="")]
     found += [each for each in others if not isinstance(each, str)]
     if any(isinstance(each, list | dict) for each in others):
         found.append(others)  # It equals none of them, so `==` can be false.
     if any(isinstance(each, bool) for each in others):
         found += [True, False, *([] if _is_condition(form) else [None])]
     return list({(type(each), repr(each)): each for each in found}.values())
+
+
+def _searched_values(form: Form, seen: Comparands, words: list[str]) -> list[Any] | None:
+    """Return a value for each combination of searches that can succeed."""
+    parts = list({repr(each): each for each in seen.parts}.values())
+    may_be_list = bool(parts) and not _is_text(form)
+    if may_be_list and (seen.patterns or len(parts) > _MOST_PARTS):
+        return None
+    literals = [re.escape(str(each)) for each in parts]
+    literals += [rf"\A(?:{'|'.join(map(re.escape, words))})\Z"] if words else []
+    texts = pattern_automata.witnesses([*seen.patterns, *((each, 0) for each in literals)])
+    if texts is None or not may_be_list:
+        return texts
+    return [*texts, *(list(e) for size in range(len(parts) + 1) for e in combinations(parts, size))]
 
 
 def _bounds(value: Any) -> tuple[Any, ...]:
@@ -137,6 +157,9 @@ def _is_text(form: Form) -> bool:
     match form:
         case ("Member", *rows):
             return bool(dict(rows).get("field") == "text")
+        case ("Element", *rows):
+            owner = dict(rows)["value"]
+            return owner[0] == "Member" and dict(owner[1:]).get("field") == "headers"
         case ("apply", function, *_):
             return function in _TEXT_FUNCTIONS
     return bool(form[0] in ("template", "line"))

@@ -15,7 +15,7 @@ from itertools import product
 from typing import Any
 
 from planc.tools.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict
-from planc.tools.diff.conditions import regex_samples
+from planc.tools.diff.conditions import pattern_automata
 from planc.tools.diff.conditions.boundary_values import (
     UNKNOWN,
     Comparands,
@@ -27,6 +27,7 @@ from planc.tools.diff.conditions.boundary_values import (
 from planc.tools.diff.conditions.monotony import Prover, is_unsigned
 from planc.tools.diff.conditions.strictness import field, is_whole_cluster
 from planc.tools.diff.normalization.canonical_form import Form, flat, leaves
+from planc_vocabulary.log_searches import log_pattern
 
 Assignment = Mapping[Form, Any]
 """A value for each subject."""
@@ -81,9 +82,12 @@ def _compare_by_values(old: Form, new: Form, columns: Columns) -> Verdict | None
     space = _ValueSpace(columns)
     tests = space.test(old), space.test(new)
     candidate_values = {
-        form: columns.get(form) or boundary_values(form, seen) for form, seen in space.seen.items()
+        form: values
+        for form, seen in space.seen.items()
+        if (values := columns.get(form) or boundary_values(form, seen)) is not None
     }
-    if math.prod(map(len, candidate_values.values())) > _MAX_ASSIGNMENTS:
+    is_complete = len(candidate_values) == len(space.seen)
+    if not is_complete or math.prod(map(len, candidate_values.values())) > _MAX_ASSIGNMENTS:
         return _compare_remainders(old, new, columns)
     accepts_more = accepts_fewer = False
     for assignment in _assignments(candidate_values, space.ends):
@@ -178,6 +182,8 @@ class _ValueSpace:
                 return self.search(whole, part)
             case ("matches", text, pattern, *flags):
                 return self.match(text, pattern, flags[0] if flags else 0)
+            case ("starts with" | "ends with" as op, text, ("=", "text", affix)):
+                return self.match(text, ("=", "text", log_pattern(op, affix)), 0)
             case ("Conditional", *_):
                 guard, then, otherwise = (
                     field(form, e) for e in ("condition", "then", "otherwise")
@@ -202,6 +208,8 @@ class _ValueSpace:
             return lambda assignment: compare(
                 resolve_bound(a, assignment), resolve_bound(b, assignment)
             )
+        if op in _MIRRORED and str in (type(a), type(b)):
+            return self.opaque((op, left, right))  # No string stands for all between two others.
         if b is not UNKNOWN:
             self.about(left).constants.append(b)
             return lambda assignment: compare(assignment[left], resolve_bound(b, assignment))
@@ -240,10 +248,13 @@ class _ValueSpace:
 
     def match(self, text: Form, pattern: Form, flags: int) -> Predicate:
         wanted = constant_of(pattern)
-        if not isinstance(wanted, str) or not regex_samples.is_cheap(wanted):
+        if not isinstance(wanted, str) or not pattern_automata.has_automaton((wanted, flags)):
             return self.opaque(("matches", text, pattern, flags))
-        self.about(text).patterns.append(wanted)
-        return lambda assignment: regex_samples.matches(wanted, _as_text(assignment[text]), flags)
+        self.about(text).patterns.append((wanted, flags))
+        return lambda assignment: (
+            assignment[text] is not None
+            and pattern_automata.matches((wanted, flags), _as_text(assignment[text]))
+        )
 
     def opaque(self, form: Form) -> Predicate:
         """Treat a condition as an opaque Boolean."""

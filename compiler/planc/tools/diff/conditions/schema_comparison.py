@@ -23,6 +23,7 @@ from planc.tools.diff.conditions import condition_comparison
 from planc.tools.diff.conditions.boundary_values import UNKNOWN
 from planc_formats.json_schema import BadSchema, Shape, normalize_schema
 from planc_formats.json_schema.normal_form import ANYTHING, NOTHING, TYPES
+from planc_formats.json_schema.pattern_translation import translated
 
 _COMPARED_KEYWORDS = {
     "const", "enum", "items", "maxItems", "maxLength", "maximum", "minItems", "minLength",
@@ -108,7 +109,7 @@ def _property_verdicts(old: Shape, new: Shape) -> Iterator[Verdict]:
 def _compare_patterns(old: str | None, new: str | None) -> Verdict:
     if old is None or new is None:
         return NEUTRAL if old == new else WEAKER if old is not None else STRONGER
-    before, after = (("matches", ("line",), ("=", "text", each)) for each in (old, new))
+    before, after = (("matches", ("line",), ("=", "text", translated(each))) for each in (old, new))
     return condition_comparison.compare_conditions(before, after) or NEUTRAL
 
 

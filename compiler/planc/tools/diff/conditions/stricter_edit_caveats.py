@@ -1,23 +1,17 @@
 """Rules that detect when a seemingly stricter plan edit, such as a longer run, can make an
 expectation easier to pass.
 
-A stricter check of the same run hides nothing. But an edit that changes the run can: more load
-dilutes an average, and a step that takes time lets the system catch up before a later check. Such
-an edit is reported as *different*, with the reason, if the scenario has a check that it can make
-easier. The opposite edit remains *weaker*, so that the gate does not miss it.
+A stricter check of the same run hides nothing. But an edit that changes the run can: a restart
+clears a leak, and a step that takes time lets the system catch up. Such an edit is reported as
+*different*, with the reason, unless every previous check has ended before it acts. The checks that
+planc adds count too. The opposite edit remains *weaker*, so that the gate does not miss it.
 """
 
 from collections.abc import Callable, Collection, Iterator, Sequence
 from itertools import dropwhile
-from math import inf
 
 from planc import model as m
-from planc.analysis.expressions.constant_folding import number_of
-from planc.tools.diff.conditions.demanded_events import (
-    demands_an_event,
-    has_observed_limit,
-    is_perfect,
-)
+from planc.tools.diff.conditions.measure_limits import is_perfect
 from planc.tools.diff.conditions.step_places import CHECKS, Place, place_of
 from planc.tools.diff.normalization.side_effects import (
     Find,
@@ -26,20 +20,21 @@ from planc.tools.diff.normalization.side_effects import (
     observes_system,
     slow_parts,
 )
-from planc_vocabulary.faults import FAULTS, SELF_HEALING
+from planc.vocabulary.expectations import NO_LOST_WRITES
+from planc_vocabulary.final_read_properties import OF_FINAL_STATE, OF_REAL_TIME
 from planc_vocabulary.measures import MEASURES
-from planc_vocabulary.operation_verbs import READING_VERBS
+from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
 Parts = Sequence[m.Part]
-"""All parts of a scenario and of its named blocks, with its workloads, their clients and flows."""
+"""All parts of a scenario and of its named blocks, and the services that it starts."""
 Caveat = Callable[[Parts], str]
 """Returns how an edit can make a scenario easier to pass, or "" if it cannot."""
 
 _RATIO_MEASURES = [row.name for row in MEASURES.values() if row.type == "percent"]
 _RATE_MEASURES = [row.name for row in MEASURES.values() if row.type in ("rate", "bandwidth")]
 _EXTREMES = ("max", "min", "p100", "increase")
-_SHOWING_VERBS = READING_VERBS | {"acquire", "dequeue", "pop", "txn"}
 _MORE_TIME = "the system gets more time before a later check"
+_MORE_RECOVERY = "a service that still fails after its load gets more time to recover"
 
 
 def is_average(measure: m.Measure) -> bool:
@@ -52,66 +47,25 @@ def always(reason: str) -> Caveat:
     return lambda parts: reason
 
 
-def either(*caveats: Caveat) -> Caveat:
-    return lambda parts: next(filter(None, (each(parts) for each in caveats)), "")
-
-
-def expected_failure(parts: Parts) -> str:
-    """The caveat of any harsher condition."""
-    if has_observed_limit(parts):
-        return "a limit that is taken from the run can become looser"
-    return "an event that a check demands becomes more likely" if demands_an_event(parts) else ""
+def either(*caveats: Caveat | None) -> Caveat:
+    return lambda parts: next(filter(None, (each(parts) for each in caveats if each)), "")
 
 
 # --- load ---
 
 
-def heavier_load(parts: Parts) -> str:
-    for measure in _averages(parts):
-        return f"more operations dilute the bad ones in `{measure.name}`"
-    if any(isinstance(each, m.Workload) and each.operations for each in parts):
-        return "a load with a number of `operations` ends sooner"
-    return expected_failure(parts)
-
-
-def longer_load(run: m.Run | None = None) -> Caveat:
-    """Return the caveat of extending a run, or any run of the scenario."""
+def _diluting(otherwise: str) -> Caveat:
+    """Return a caveat that names an average if the scenario has one, as the likeliest harm."""
 
     def caveat(parts: Parts) -> str:
-        for measure in _averages(parts):
-            if not _has_fixed_end(measure.window):
-                return f"more operations dilute the bad ones in `{measure.name}`"
-        find = _finder(parts)
-        for each in [run] if run else (e for e in parts if isinstance(e, m.Run)):
-            later = _place(parts, each).later
-            if _reads_data(each, parts):
-                # A property also judges the reads of the added time, so nothing catches up unseen.
-                later = [e for e in later if not _is_property(e)]
-            if any(observes_system(find, e) for e in later):
-                return _MORE_TIME
-        return expected_failure(parts)
+        reasons = (f"more operations dilute the bad ones in `{e.name}`" for e in _averages(parts))
+        return next(reasons, otherwise)
 
     return caveat
 
 
-def _reads_data(run: m.Run, parts: Parts) -> bool:
-    """Return whether each workload of a run has an operation that shows the stored data."""
-    declared = {each.key: each for each in parts if isinstance(each, m.Workload | m.Client)}
-
-    def reads(load: object) -> bool:
-        client = declared.get(load.client.key) if isinstance(load, m.Workload) else None
-        if not (isinstance(load, m.Workload) and isinstance(client, m.Client)):
-            return False
-        sent = (e for e in client.operations if not load.mix or dict(load.mix).get(e.name))
-        return any(each.meaning.verb in _SHOWING_VERBS for each in sent)
-
-    return all(reads(declared.get(each.key)) for each in run.workloads)
-
-
-def _has_fixed_end(window: m.Window | None) -> bool:
-    if window is None:
-        return False
-    return window.form == "before faults" or isinstance(window.until, m.Constant)
+heavier_load = _diluting("a defect may need the lighter load, as with a slow answer after a pause")
+longer_load = _diluting(_MORE_RECOVERY)
 
 
 def _averages(parts: Parts) -> Iterator[m.Measure]:
@@ -124,85 +78,42 @@ def _averages(parts: Parts) -> Iterator[m.Measure]:
 def more_nodes(parts: Parts) -> str:
     if any(isinstance(each, m.FaultInjection) for each in parts):
         return "more nodes tolerate more faults"
-    return heavier_load(parts) and "more nodes share the load"
+    return "more nodes share the work"
 
 
-def shorter_timeout(seconds: float | None) -> Caveat:
-    """Return the caveat of lowering a timeout to the given number of seconds."""
+def shorter_timeout(call: m.Call | None = None) -> Caveat:
+    """Return the caveat of lowering the timeout of a call, or that of any request."""
 
     def caveat(parts: Parts) -> str:
-        limits = {
-            id(e.measure): number_of(e.value) for e in parts if isinstance(e, m.ExpectMeasure)
-        }
-        for each in parts:
-            if isinstance(each, m.Measure) and each.name == "latency":
-                limit = limits.get(id(each))
-                if seconds is None or limit is None or seconds <= limit:
-                    return "a response slower than the latency limit is no longer observed"
-        if any(isinstance(e, m.ExpectHistory | m.CrossServiceCheck | m.Flow) for e in parts):
-            return "the history no longer records the results of slow responses"
-        return expected_failure(parts)
+        kinds = m.Call | m.Run | m.Explore | m.ExploreTogether | m.Play
+        senders = [call] if call else [each for each in parts if isinstance(each, kinds)]
+        required = {each.span for each in map(_required_call, parts) if each}
+        if all(each.span in required for each in senders):
+            return ""
+        return "a slow response is no longer seen, even if it is wrong"
 
     return caveat
+
+
+def _required_call(part: m.Part) -> m.Call | None:
+    """Return a request that is sent once, and whose timeout fails the scenario."""
+    match part:
+        case m.Invoke() | m.Bind(call=m.HttpCall(), poll=None):
+            return part.call
+        case m.ExpectCondition(condition=m.CallOutcome() as outcome) if _needs_response(outcome):
+            return outcome.call
+    return None
+
+
+def _needs_response(outcome: m.CallOutcome) -> bool:
+    words = {each.name for each in m.walk(outcome.has) if isinstance(each, m.Reference)}
+    return outcome.form in ("ok", "has") and words.isdisjoint(("outcome", "error"))
 
 
 # --- faults ---
 
-
-def more_faults(parts: Parts) -> str:
-    """The caveat of faults that cover more of the time."""
-    for each in parts:
-        match each:
-            case m.Window(form="outside faults" | "before faults" | "after heal"):
-                return f"less of the run is `{each.form}`"
-            case m.Window(since=str()) | m.Window(until=str()):
-                return "a window that the faults delimit moves"
-            case m.ExpectNoLogLine() if each.excepted:
-                return "more log lines are exempt"
-    for measure in _averages(parts):
-        if measure.window is not None and measure.window.form == "during faults":
-            return f"more time `during faults` dilutes `{measure.name}`"
-    return more_victims(parts)
-
-
-def more_victims(parts: Parts) -> str:
-    for each in parts:
-        match each:
-            case m.Suite():
-                return f"the tests of `{each.name}` may fail during and shortly after a fault"
-            case m.Flow():
-                return "a flow may stop during a fault, and then skips its checks"
-            case m.Measure() if each.target is not None:
-                return f"a restart resets `{each.name}`"
-    return expected_failure(parts)
-
-
-def fault_until_end(step: m.Item) -> Caveat:
-    """Return the caveat of a step whose faults are new, last longer or hit more nodes."""
-
-    def caveat(parts: Parts) -> str:
-        inner = list(expanded_parts(_finder(parts), step))
-        lasting = max((_duration(e) for e in inner if isinstance(e, m.FaultInjection)), default=0)
-        delays = [each.when for each in inner if isinstance(each, m.At)]
-        for block, start in _place(parts, step).timelines:
-            latest = max((_seconds(each) for each in (start, *delays) if each), default=0)
-            if isinstance(block, m.Run) and latest + lasting >= (number_of(block.duration) or inf):
-                return "it lasts until the load ends, so the checks see less of the healthy system"
-        return ""
-
-    return caveat
-
-
-def _duration(fault: m.FaultInjection) -> float:
-    if fault.duration is not None:
-        return _seconds(fault.duration)
-    return inf if FAULTS[fault.name].lasts and fault.name not in SELF_HEALING else 0
-
-
-def _seconds(value: m.Expression) -> float:
-    """Return the most that a duration can be."""
-    known = number_of(value.high if isinstance(value, m.Interval) else value)
-    return inf if known is None else known
+more_faults = always("a fault can also hide a defect, as when a restart clears a leak")
+harsher_conditions = always("a defect may show only under the milder conditions")
 
 
 # --- steps ---
@@ -217,10 +128,10 @@ def of_statements(statements: object, step: m.Item, added: Collection[m.Statemen
     def caveat(parts: Parts) -> str:
         inner = list(expanded_parts(_finder(parts), statements))
         found: list[Caveat] = []
-        if any(map(is_fault, inner)):
-            found += [more_faults, fault_until_end(step)]
+        if any(isinstance(each, m.FaultInjection | m.Heal) for each in inner):
+            found.append(_unless_last(more_faults, step, added))
         if any(isinstance(each, m.Run) for each in inner):
-            found.append(heavier_load)
+            found.append(_unless_last(heavier_load, step, added))
         if any(isinstance(each, m.For) and each.largest for each in inner):
             found.append(always("a scenario with `find largest` gets no stress run"))
         if any(isinstance(each, m.ExpectLevelsOff) for each in inner):
@@ -228,9 +139,30 @@ def of_statements(statements: object, step: m.Item, added: Collection[m.Statemen
         own = {each.name for each in inner if isinstance(each, m.Bind) and not each.is_update}
         if any(isinstance(each, m.Bind) and each.name not in own for each in inner):
             found.append(always("it sets a variable that other lines read"))
-        return either(*found, more_time(statements, step, added))(parts)
+        found.append(more_time(statements, step, added))
+        if any(isinstance(each, m.Call | m.Abort) for each in inner):
+            found.append(_other_state(step, added))
+        return either(*found)(parts)
 
     return caveat
+
+
+def _unless_last(reason: Caveat, step: m.Item, added: Collection[m.Statement]) -> Caveat:
+    """A step hides nothing if no previous line follows it, and no load is judged after it."""
+
+    def caveat(parts: Parts) -> str:
+        place = _place(parts, step)
+        others = (e for e in (*place.beside, *place.later) if not isinstance(e, m.AfterScenario))
+        is_last = all(each in added for each in others) and not _had_load(parts, added)
+        return "" if is_last else reason(parts)
+
+    return caveat
+
+
+def _had_load(parts: Parts, added: Collection[m.Statement]) -> bool:
+    """After the last line, planc waits for each operation of a load that has stopped working."""
+    new = {id(each) for each in m.walk(tuple(added))}
+    return any(isinstance(each, m.Run) and id(each) not in new for each in parts)
 
 
 def more_time(statements: object, step: m.Item, added: Collection[m.Statement] = ()) -> Caveat:
@@ -238,18 +170,64 @@ def more_time(statements: object, step: m.Item, added: Collection[m.Statement] =
 
     def caveat(parts: Parts) -> str:
         find, place = _finder(parts), _place(parts, step)
-        slow = slow_parts(find, statements)
+        slow = _slow_parts(parts, statements)
         if not place.is_outside_timelines:
             slow = [each for each in slow if not is_fault(each)]  # Nothing waits for it there.
+        if not slow:
+            return ""
         later = [each for each in place.later if each not in added]
         if all(isinstance(each, m.ExpectHistory) for each in slow):
             # Final reads are sent after the adjacent checks have looked.
             later = list(dropwhile(_is_check_without_call, later))
         elif not any(isinstance(each, m.Run | m.Over | m.FaultInjection) for each in slow):
-            above = expanded_parts(find, tuple(e for e in place.checks_above if e not in added))
+            above = _slow_parts(parts, tuple(e for e in place.checks_above if e not in added))
             if any(isinstance(each, m.ExpectHistory) for each in above):
                 return "the final reads of a check above wait for it"
-        return _MORE_TIME if slow and any(observes_system(find, e) for e in later) else ""
+        if any(observes_system(find, each) for each in later):
+            return _MORE_TIME
+        return _MORE_RECOVERY if _had_load(parts, added) else ""
+
+    return caveat
+
+
+def _slow_parts(parts: Parts, statements: object) -> list[m.Part]:
+    """Return the slow parts of statements, without the properties that get no final reads here."""
+    reading = {NO_LOST_WRITES, *OF_FINAL_STATE}
+    if any(map(is_fault, parts)):
+        reading |= OF_REAL_TIME | SESSION_PROPERTIES
+    has_status = any(isinstance(each, m.Service) and each.status for each in parts)
+    slow = slow_parts(_finder(parts), statements, has_status=has_status)
+    return [e for e in slow if not isinstance(e, m.ExpectHistory) or e.property in reading]
+
+
+def wait_for_starts(block: m.Within) -> Caveat:
+    """Return the caveat of a new `within`, which ends only when restarted nodes are ready."""
+
+    def caveat(parts: Parts) -> str:
+        inner = expanded_parts(_finder(parts), block)
+        starts = any(isinstance(each, m.FaultInjection | m.Heal) for each in inner)
+        if starts or any(map(_starts_nodes_at_any_time, parts)):
+            reason = always("it also waits until the nodes that start in it are ready")
+            return _unless_last(reason, block, ())(parts)
+        return ""
+
+    return caveat
+
+
+def _starts_nodes_at_any_time(part: m.Part) -> bool:
+    match part:
+        case m.Service(restart=policy):
+            return policy is not None and policy.when != "no"
+    return isinstance(part, m.FaultInjection) and part.trigger is not None
+
+
+def wait_for_values(line: m.Statement, old: m.Statement) -> Caveat:
+    """Return the caveat of a line that waits for a value which it did not read before."""
+
+    def caveat(parts: Parts) -> str:
+        if observes_system(_finder(parts), old):
+            return "it first waits for a value that it did not read before"
+        return longer_step(line)(parts)
 
     return caveat
 
@@ -260,11 +238,11 @@ def longer_step(step: m.Item) -> Caveat:
 
 def longer_round(loop: m.For) -> Caveat:
     """Return the caveat of new rounds before the previous ones."""
-    return lambda parts: _MORE_TIME if slow_parts(_finder(parts), loop.body) else ""
+    return lambda parts: _MORE_TIME if _slow_parts(parts, loop.body) else ""
 
 
-def other_state(step: m.Item, added: Collection[m.Statement] = ()) -> Caveat:
-    """Return the caveat of a step that writes, heals or ends a load."""
+def _other_state(step: m.Item, added: Collection[m.Statement]) -> Caveat:
+    """Return the caveat of a request or the end of a load. Even a read can repair a replica."""
 
     def caveat(parts: Parts) -> str:
         place = _place(parts, step)
@@ -273,10 +251,6 @@ def other_state(step: m.Item, added: Collection[m.Statement] = ()) -> Caveat:
         return "it changes the state that other checks see" if is_seen else ""
 
     return caveat
-
-
-def _is_property(statement: m.Statement) -> bool:
-    return isinstance(statement, m.Expect) and isinstance(statement.expectation, m.ExpectHistory)
 
 
 def _is_check_without_call(statement: m.Statement) -> bool:

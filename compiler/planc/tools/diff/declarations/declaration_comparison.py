@@ -8,7 +8,6 @@ from math import inf
 from typing import Any
 
 from planc import model as m
-from planc.analysis.expressions.constant_folding import number_of
 from planc.tools.diff.change import (
     DIFFERENT,
     NEUTRAL,
@@ -149,7 +148,7 @@ def _add_if_different(
 def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
     """Compare the baseline networks. A worse network is stronger."""
     subject = f"the baseline network of `{new.name}`"
-    caveat = stricter_edit_caveats.expected_failure
+    caveat = stricter_edit_caveats.harsher_conditions
     if old.links is None or new.links is None:
         if old.links or new.links:
             verdict = STRONGER if new.links else WEAKER
@@ -191,7 +190,7 @@ def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     for field, more, default, caveat in (
         ("clients", STRONGER, clients, stricter_edit_caveats.heavier_load),
         ("think", WEAKER, zero_duration, stricter_edit_caveats.heavier_load),
-        ("operations", STRONGER, unlimited, stricter_edit_caveats.longer_load()),
+        ("operations", STRONGER, unlimited, stricter_edit_caveats.longer_load),
     ):
         a, b = getattr(old, field), getattr(new, field)
         before, after = differ.forms(a, b, EMPTY_SCOPE)
@@ -221,7 +220,13 @@ def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
         for side, part in ((differ.old, old), (differ.new, new))
     ]
     differ.add(
-        streams, "workload", f"the subscribers of {name}", old, new, texts=(texts[0], texts[1])
+        streams,
+        "workload",
+        f"the subscribers of {name}",
+        old,
+        new,
+        texts=(texts[0], texts[1]),
+        caveat=stricter_edit_caveats.heavier_load,
     )
     for field in ("cluster", "client", "processes"):
         compare_attribute(differ, "workload", f"`{field}` of {name}", old, new, field)
@@ -248,8 +253,7 @@ def compare_timeouts(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     differ.add(verdict or NEUTRAL, "timeout", f"the timeout of `{new.name}`",
                old.timeout, new.timeout, texts=(texts[0], texts[1]),
                lines=(line(old.timeout, old), line(new.timeout, new)),
-               caveat=stricter_edit_caveats.shorter_timeout(
-                   number_of(effective_timeouts[1])))  # fmt: skip
+               caveat=stricter_edit_caveats.shorter_timeout())  # fmt: skip
 
 
 def timeout_of(client: m.AnyDeclaration | None, around: m.Item) -> m.Constant:
@@ -444,7 +448,7 @@ def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
         old,
         new,
         texts=texts,
-        caveat=stricter_edit_caveats.shorter_timeout(timeouts[1]),
+        caveat=stricter_edit_caveats.shorter_timeout(),
     )
     # Mutual exclusion is required for the duration of the lease, or until the release without one.
     leases = [inf if each.lease is None else each.lease for each in (old, new)]

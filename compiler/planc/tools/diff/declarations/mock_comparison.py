@@ -34,7 +34,8 @@ def compare_mock_routes(differ: Differ, old: m.Mock, new: m.Mock) -> None:
                 f"a route of `{new.name}`",
                 a,
                 b,
-                caveat=stricter_edit_caveats.expected_failure,
+                caveat=stricter_edit_caveats.harsher_conditions,
+                reason="" if a else "the service may already call it, and now gets another answer",
             )
     if _precedences(old) & {(b, a) for a, b in _precedences(new)}:
         differ.add(DIFFERENT, "mock", f"the order of the routes of `{new.name}`", old, new)

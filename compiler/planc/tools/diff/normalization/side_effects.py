@@ -3,18 +3,18 @@
 Each query lists the harmless kinds of statements, so a new kind is taken to do everything.
 """
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 
 from planc import model as m
 from planc.model.changes import reads_system
 from planc.model.rewriting import rewritten
 from planc.tools.diff.revisions.revision_snapshot import Revision
+from planc.vocabulary.functions import FUNCTIONS
 from planc_vocabulary.faults import HEALING_FAULTS
 
 Find = Callable[[str], object]
 """Returns the declaration of a key."""
 
-_SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 _PLAIN_BLOCKS = (m.When, m.For, m.RepeatTimes, m.Within, m.Together, m.Pick, m.FaultUse)
 """These do only what their lines do."""
 _OF_THE_PAST = (
@@ -28,16 +28,55 @@ _INSTANT = (
 )  # fmt: skip
 _ACTING = m.Statement | m.Expectation | m.Call
 _STATE_OF_NODES = ("status", "role", "running", "restarts", "exit", "log", "version")
+_POLLED_FIELDS = ("status", "role")
+_POLLING_FUNCTIONS = (*_POLLED_FIELDS, "leader", "leaders", "followers", "changed")
 
 
-def slow_parts(find: Find, statements: object) -> list[m.Part]:
-    """Return the parts of some statements for which the next line waits."""
+def slow_parts(find: Find, statements: object, *, has_status: bool = False) -> list[m.Part]:
+    """Return the parts of some statements for which the next line waits.
+
+    If a service has a `status`, planc asks for it before it evaluates any condition.
+    """
     parts = list(expanded_parts(find, statements))
     watched = {
         id(e) for part in parts if isinstance(part, m.Always | m.Never) for e in m.walk(part)
     }
-    acting = (each for each in parts if isinstance(each, _ACTING) and id(each) not in watched)
-    return [each for each in acting if not isinstance(each, _INSTANT)]
+
+    def is_slow(part: m.Part) -> bool:
+        if has_status and isinstance(part, m.ExpectCondition | m.ExpectSchema | m.When):
+            return True
+        return _is_awaited(part) or (isinstance(part, _ACTING) and not isinstance(part, _INSTANT))
+
+    return [each for each in parts if id(each) not in watched and is_slow(each)]
+
+
+def awaited_parts(values: object) -> Iterator[m.Part]:
+    """Yield the parts of expressions that wait until a node is ready, or until it has answered."""
+    return filter(_is_awaited, m.walk(values))
+
+
+def _is_awaited(part: m.Part) -> bool:
+    match part:
+        case m.Member(value=owner) if part.field in _POLLED_FIELDS:
+            # The type of a parameter is unknown.
+            is_parameter = isinstance(owner, m.Reference) and owner.means == "parameter"
+            return is_parameter or owner.type in ("nodes", "cluster")
+        case m.Apply(function=name):
+            is_fetched = name in FUNCTIONS and FUNCTIONS[name].fetches
+            return is_fetched or name in _POLLING_FUNCTIONS
+    return isinstance(part, m.PythonValue)
+
+
+def own_expressions(part: m.Part) -> Iterator[m.Expression]:
+    """Yield the outermost expressions in a part, without those of the statements in its blocks."""
+    pending = list(vars(part).values())
+    for each in pending:
+        if isinstance(each, m.Expression):
+            yield each
+        elif isinstance(each, tuple):
+            pending += (item for item in each if not isinstance(item, m.Statement))
+        elif isinstance(each, m.Part):
+            pending += vars(each).values()
 
 
 def observes_system(find: Find, statement: m.Statement) -> bool:
@@ -48,14 +87,9 @@ def observes_system(find: Find, statement: m.Statement) -> bool:
         if isinstance(part, _ACTING):
             if not isinstance(part, _OF_THE_PAST):
                 return True
-            values = (e for field in vars(part).values() for e in _as_tuple(field))
-            if any(_reads_state(each) for each in values if isinstance(each, m.Expression)):
+            if any(map(_reads_state, own_expressions(part))):
                 return True
     return False
-
-
-def _as_tuple(value: object) -> Iterable[object]:
-    return value if isinstance(value, tuple) else (value,)
 
 
 def _reads_state(value: m.Expression) -> bool:
@@ -91,22 +125,6 @@ def can_swap(side: Revision, one: m.Statement, other: m.Statement) -> bool:
         return True
     checks = [each for each in (one, other) if isinstance(each, m.Expect)]
     return len(checks) == 2 and not all(observes_system(side.declarations.get, e) for e in checks)
-
-
-def may_write(side: Revision, part: m.Part) -> bool:
-    """Return whether a part is a request that the plan does not declare to be a read."""
-    match part:
-        case m.HttpCall(method=m.Constant(value=method)):
-            return method not in _SAFE_METHODS
-        case m.ClientCall():
-            client = side.declarations.get(part.client.key)
-            operation = client.operation(part.operation) if isinstance(client, m.Client) else None
-            if operation is None:
-                return True
-            if operation.meaning.verb == "read":
-                return False
-            return not isinstance(operation.action, m.HttpCall) or may_write(side, operation.action)
-    return isinstance(part, m.HttpCall | m.ExecCall)
 
 
 def is_fault(part: m.Part) -> bool:

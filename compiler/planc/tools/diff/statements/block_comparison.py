@@ -23,13 +23,7 @@ from planc.tools.diff.conditions import (
     strictness,
 )
 from planc.tools.diff.normalization.model_fields import has_only
-from planc.tools.diff.normalization.side_effects import (
-    can_swap,
-    expanded_parts,
-    injects_fault,
-    is_fault,
-    may_write,
-)
+from planc.tools.diff.normalization.side_effects import can_swap, injects_fault
 from planc.tools.diff.normalization.statement_pairing import find_inversions, pair
 from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc.tools.diff.statements.block_deadlines import without_own_deadlines
@@ -60,7 +54,7 @@ def compare_blocks(
     """Compare two blocks."""
     if not is_concurrent:
         old, new = without_own_deadlines(differ, old, new, scope)
-        old, new = without_own_guard(differ, old, new)
+        old, new = without_own_guard(differ, old, new, scope)
         old, new = with_single_uses_in_place(differ, old, new)
     names = match_locals(differ, old, new, scope)
     one = NamedBlock(differ.old_canon, old, scope.old, names[0], is_together=is_together)
@@ -287,20 +281,10 @@ def report_added(
     """`added` are all new statements of the block."""
     kind, verdict = _removal_effect_in_block(differ.old, statement, grace=grace)
     caveat = stricter_edit_caveats.of_statements(statement, statement, added)
-    if _changes_state(differ.new, statement):
-        other_state = stricter_edit_caveats.other_state(statement, added)
-        caveat = stricter_edit_caveats.either(caveat, other_state)
     differ.add(verdict.mirrored, kind, kind, None, statement, caveat=caveat)
 
 
 _LONGER_FAULT_CAVEAT = stricter_edit_caveats.always("the healed system is no longer checked")
-
-
-def _changes_state(side: Revision, statement: m.Statement) -> bool:
-    """Return whether a statement writes, heals or ends a load, and is no fault with its healing."""
-    parts = list(expanded_parts(side.declarations.get, statement))
-    helpers = (m.Abort,) if any(map(is_fault, parts)) else (m.Abort, m.Heal, m.FaultInjection)
-    return any(isinstance(each, helpers) or may_write(side, each) for each in parts)
 
 
 def _removal_effect_in_block(
@@ -315,6 +299,8 @@ def _removal_effect_in_block(
             return "step", WEAKER
         case m.Bind() if has_only(statement, "name value call is_mutable poll"):
             return "step", WEAKER
+        case m.At(body=(m.Mark() as mark,)):
+            return _removal_effect_in_block(without, mark, grace=False)
         case m.Mark() if _may_delimit_window(without, statement):
             return "step", DIFFERENT
     return removal_effect(statement)

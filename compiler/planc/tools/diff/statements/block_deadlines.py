@@ -3,6 +3,7 @@
 from planc import model as m
 from planc.tools.diff.change import STRONGER, WEAKER
 from planc.tools.diff.change_collector import Differ, Scope
+from planc.tools.diff.conditions.stricter_edit_caveats import wait_for_starts
 from planc.tools.diff.normalization.canonical_form import Form
 from planc.tools.diff.normalization.model_fields import has_only
 from planc.tools.diff.statements.local_names import Body
@@ -29,7 +30,7 @@ def without_own_deadlines(differ: Differ, old: Body, new: Body, scope: Scope) ->
     for each in removed:
         differ.add(WEAKER, "window", "the deadline", each, None)
     for each in added:
-        differ.add(STRONGER, "window", "the deadline", None, each)
+        differ.add(STRONGER, "window", "the deadline", None, each, caveat=wait_for_starts(each))
     return _unwrapped(old, removed), _unwrapped(new, added)
 
 

@@ -2,14 +2,14 @@
 
 from planc import model as m
 from planc.tools.diff.change import STRONGER, WEAKER
-from planc.tools.diff.change_collector import Differ
+from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.conditions import stricter_edit_caveats
 from planc.tools.diff.normalization.model_fields import has_only
 from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc.tools.diff.statements.local_names import Body
 
 
-def without_own_guard(differ: Differ, old: Body, new: Body) -> tuple[Body, Body]:
+def without_own_guard(differ: Differ, old: Body, new: Body, scope: Scope) -> tuple[Body, Body]:
     """Report a removed or added guard, and return the blocks with its lines in its place."""
     if sum(isinstance(e, m.When) for e in old) == sum(isinstance(e, m.When) for e in new):
         return old, new
@@ -17,9 +17,10 @@ def without_own_guard(differ: Differ, old: Body, new: Body) -> tuple[Body, Body]
     added = _own_lines(differ.new, new, differ.old, old)
     if guard := _own_guard(removed, added):
         caveats = (stricter_edit_caveats.of_statements(each, each, added) for each in added)
+        fewer_reads = differ.fewer_reads([guard], added, scope)
         texts = f"when {differ.old.text(guard.condition.span)}", ""
         differ.add(STRONGER, "condition", "the guard of a check", guard, None, texts=texts,
-                   caveat=stricter_edit_caveats.either(*caveats))  # fmt: skip
+                   caveat=stricter_edit_caveats.either(fewer_reads, *caveats))  # fmt: skip
         return _unwrapped(old, guard), new
     if guard := _own_guard(added, removed):
         texts = "", f"when {differ.new.text(guard.condition.span)}"

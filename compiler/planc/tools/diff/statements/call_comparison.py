@@ -38,7 +38,7 @@ def compare_calls(differ: Differ, old: m.Call, new: m.Call, scope: Scope) -> Non
             before or _REQUEST_TIMEOUT, after or _REQUEST_TIMEOUT, WEAKER
         )
         differ.add(verdict or NEUTRAL, "timeout", "the timeout", a, b, scope, lines=lines,
-                   caveat=stricter_edit_caveats.expected_failure)  # fmt: skip
+                   caveat=stricter_edit_caveats.shorter_timeout(new))  # fmt: skip
     else:
         verdict = strictness.compare_node_sets(
             _called_nodes(a, before), _called_nodes(b, after), differ.sizes

@@ -22,7 +22,7 @@ def report_at_definitions(differ: Differ, first: int, old: NamedBlock, new: Name
             differ.found[first:] = kept
             subjects = ", ".join(dict.fromkeys(each.change.subject for each in caused))
             verdict = combine_verdicts(each.change.verdict for each in caused)
-            caveat = either(*(each.caveat for each in caused if each.caveat))
+            caveat = either(*(each.caveat for each in caused))
             differ.add(verdict, "let", f"`{name}` ({subjects})", before.value, after.value,
                        caused[0].scope, lines=(before.span, after.span), caveat=caveat)  # fmt: skip
 

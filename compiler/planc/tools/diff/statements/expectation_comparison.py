@@ -14,7 +14,7 @@ from planc.tools.diff.conditions import (
     strictness,
 )
 from planc.tools.diff.conditions.boundary_values import MEASURED, UNKNOWN, constant_of
-from planc.tools.diff.conditions.demanded_events import demands_good_value
+from planc.tools.diff.conditions.measure_limits import demands_good_value
 from planc.tools.diff.normalization.canonical_form import Form
 from planc.tools.diff.statements import call_comparison, cross_service_comparison
 from planc_vocabulary.log_searches import log_pattern

@@ -128,7 +128,7 @@ def compare_fault_amounts(
     noun = "outcome" if FAULTS[new.name].amount == "outcome" else "amount"
     differ.add(verdict, "fault-amount", f"the {noun} of {word}", old.amount, new.amount, scope,
                lines=(old.span, new.span),
-               caveat=stricter_edit_caveats.expected_failure)  # fmt: skip
+               caveat=stricter_edit_caveats.harsher_conditions)  # fmt: skip
 
 
 def longest(canon: Canonicalizer, body: object, env: Env) -> float:
@@ -173,7 +173,7 @@ def compare_durations(
             scope,
             texts=(texts[0], texts[1]),
             lines=(old.span, new.span),
-            caveat=stricter_edit_caveats.of_statements(new, new),
+            caveat=stricter_edit_caveats.more_faults,
         )
     before, after = differ.forms(old.every, new.every, scope)
     if before != after:
@@ -210,7 +210,7 @@ def compare_fault_targets(
             old,
             new,
             scope,
-            caveat=stricter_edit_caveats.expected_failure,
+            caveat=stricter_edit_caveats.more_faults,
         )
         return
     for one, other in pair_ends(differ, before, after, scope, new.name == "partition"):
@@ -268,9 +268,7 @@ def compare_target(
     lines = (around[0].span, around[1].span)
     if before == after and of_steps:
         verdict = DIFFERENT
-    caveat = of_steps or stricter_edit_caveats.either(
-        stricter_edit_caveats.more_victims, stricter_edit_caveats.fault_until_end(around[1])
-    )
+    caveat = of_steps or stricter_edit_caveats.more_faults
     if not (strictness.is_part(before, after) or strictness.is_random(before)):
         caveat = stricter_edit_caveats.always("the previous nodes are no longer targeted")
     differ.add(verdict, "target", "the target", old, new, scope, lines=lines, caveat=caveat)

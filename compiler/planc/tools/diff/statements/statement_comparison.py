@@ -87,7 +87,7 @@ def compare_runs(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
             old.until,
             new.until,
             scope,
-            caveat=stricter_edit_caveats.longer_load(new),
+            caveat=stricter_edit_caveats.longer_load,
             is_check=False,
         )
     elif old.until is not new.until:
@@ -110,7 +110,7 @@ def compare_runs(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
             new.duration,
             scope,
             lines,
-            stricter_edit_caveats.longer_load(new),
+            stricter_edit_caveats.longer_load,
         )
     compare_run_rates(differ, old, new, scope)
     _compare_timelines(differ, old, new, scope)
