@@ -7,7 +7,7 @@ from random import Random
 
 from tests.acceptance.laws.case import Case
 
-from . import originals
+from . import aimed, originals
 
 type Operator = Callable[[Random, Case], Case]
 """Returns the same case if it has no place for the edit."""
@@ -203,6 +203,7 @@ _OPERATORS: tuple[Operator, ...] = (
     *(new_check, new_fault) * 2,
     *(no_filter, client, no_line, order, block, let),
 )
+_AIMED_EVERY = 10
 _CASES = 200
 _ATTEMPTS = 30
 """How often an operator looks for a place in one case, before another case is drawn."""
@@ -213,9 +214,15 @@ def _applied(rng: Random, operator: Operator, case: Case) -> Case | None:
     return next((each for each in edited if each != case), None)
 
 
+def aimed_edit(kind: Callable[[Random], aimed.Versions], rng: Random, position: int) -> Edit:
+    return Edit(f"{kind.__name__.replace('_', '-')}/{position}", *kind(rng))
+
+
 def edit_of(seed: int, position: int) -> Edit:
     """Return an edit that depends on no other. A quarter of them change two things at once."""
     rng = Random(f"{seed}/{position}")
+    if position % _AIMED_EVERY == 0:
+        return aimed_edit(rng.choice(aimed.KINDS), rng, position)
     if rng.random() < 0.01:
         case = originals.slow_dependency(rng)
         return Edit(f"module/{position}", case, case, edits_module=True)

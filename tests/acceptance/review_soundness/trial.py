@@ -1,5 +1,6 @@
 """A trial, which asks the gate about each edit and runs those that it lets through."""
 
+import shutil
 import subprocess
 import tempfile
 from collections import Counter, defaultdict
@@ -54,7 +55,8 @@ class Outcome:
         return (self.old, self.new) == (Verdict.FAILED, Verdict.PASSED)
 
 
-def _write_double(project: Path, *, is_edited: bool) -> None:
+def _write_services(project: Path, *, is_edited: bool) -> None:
+    shutil.copy(Path(__file__).parent / "services/quirky.py", project / "plans")
     (project / "plans/double.py").write_text(_DOUBLE)
     (project / "billing_policy.py").write_text("DELAY = 0\n" if is_edited else "DELAY = 0.3\n")
 
@@ -66,7 +68,7 @@ def write_versions(edit: Edit, folder: Path) -> tuple[Path, Path]:
             write_project(folder / name, {})
         for file, text in files_of(case, "case").items():
             (folder / name / "plans" / file).write_text(text)
-        _write_double(folder / name, is_edited=edit.edits_module and name == "new")
+        _write_services(folder / name, is_edited=edit.edits_module and name == "new")
     return folder / "old", folder / "new"
 
 
@@ -80,7 +82,7 @@ def ask_gate(edit: Edit, folder: Path) -> Gate:
 
 def _runner(start: Start, *, is_edited: bool) -> Runner:
     def start_with_double(*command: str, cwd: Path) -> subprocess.CompletedProcess[str]:
-        _write_double(cwd, is_edited=is_edited)
+        _write_services(cwd, is_edited=is_edited)
         return start(*command, cwd=cwd)
 
     return Runner(start_with_double)
