@@ -15,6 +15,7 @@ PACKAGES = [
 ]
 FILES = [
     ROOT / "runtime" / "planc_runtime" / "errors.py",
+    ROOT / "runtime" / "planc_runtime" / "clients" / "flows" / "flow_steps.py",
     ROOT / "runtime" / "planc_runtime" / "backends" / "kubernetes" / "release_node.py",
     ROOT / "runtime" / "planc_runtime" / "backends" / "sim" / "halt_errors.py",
 ]
