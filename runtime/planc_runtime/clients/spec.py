@@ -336,6 +336,8 @@ class ClientSpec:
     ok_on: frozenset[str] = frozenset()
     leaves_followers: bool = field(default=False, kw_only=True)
     """Whether an error without effect counts as misdirected at a node that does not lead."""
+    follows_roles: bool = field(default=False, kw_only=True)
+    """Whether it uses planc's view of the roles to find a key's owner, as no real client could."""
     resends: bool = True
     """False to return the reply of a node that is not responsible, instead of trying again."""
     intercept: Callable[[Any], Any] | None = None

@@ -80,3 +80,6 @@ class ShardedTransport(Protocol):
     @property
     def asked(self) -> Endpoint | None:
         """The node that the last request went to."""
+
+    def take_errors(self) -> Sequence[Reply]:
+        """Return and forget the errors after which it has tried another node by itself."""

@@ -45,6 +45,8 @@ REJECTED_SESSION = "rejected_session"
 """True for a request that was sent again after a new login, unless the client accepts that."""
 ATTEMPTS = "attempts"
 """The refusals that a request got before its last attempt, by node and reply class."""
+REFERRED = "referred"
+"""True for such a refusal if it only said that another node is responsible."""
 REFUSED_BY_ALL = "refused_by_all"
 """True for a request that planc tried again after every node had refused it."""
 RETRY_MARKS = (REJECTED_SESSION, REFUSED_BY_ALL)

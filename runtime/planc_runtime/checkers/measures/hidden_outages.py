@@ -40,13 +40,13 @@ class HiddenOutage:
 
 
 def hidden_outages(
-    overall: Service, kinds: Sequence[KindService], streams: Sequence[Outage], timeline: Timeline
+    overall: Service, kinds: Sequence[KindService], partial: Sequence[Outage], timeline: Timeline
 ) -> list[HiddenOutage]:
     """Return the outages of the service, a kind of operation or a node that span a restart."""
     first = min(each.start for each in timeline.faults)
     if not (restarts := sorted(e.start for e in timeline.faults if e.restarts and e.start > first)):
         return []
-    outages = [(each, overall) for each in streams]
+    outages = [(each, overall) for each in partial]
     for service in (overall, *kinds, *_nodes(overall, timeline, first)):
         found = {each.start: each for each in map(service.outage_at, restarts) if each}
         outages += [(each, service) for each in found.values() if each.length > GRACE]

@@ -231,7 +231,7 @@ def services(
     operations: Sequence[Operation], timeline: Timeline
 ) -> tuple[Service, list[KindService]]:
     """Return the service as a whole and, if there are several, each kind of operation."""
-    operations = _before_final_heal(operations, timeline)
+    operations = before_final_heal(operations, timeline)
     whole, kinds = Service(operations, timeline), _kinds(operations, timeline)
     if len(kinds) < 2:
         return whole, []
@@ -284,7 +284,7 @@ def _keeps_failing(sent: Sequence[Operation], healed: float) -> bool:
     return is_lasting and not any(o.served for o in requests)
 
 
-def _before_final_heal(operations: Sequence[Operation], timeline: Timeline) -> Sequence[Operation]:
+def before_final_heal(operations: Sequence[Operation], timeline: Timeline) -> Sequence[Operation]:
     """Cut off the requests that were in flight when a load ended under an active fault.
 
     The end of a block heals its faults, so their responses are no evidence of recovery.

@@ -13,12 +13,14 @@ from typing import NamedTuple
 
 from planc_runtime.checkers.measures.hidden_outages import hidden_outages
 from planc_runtime.checkers.measures.interval_comparison import Bounds
+from planc_runtime.checkers.measures.key_outages import key_outages
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.outage_detection import (
     KindService,
     Outage,
     Service,
     Span,
+    before_final_heal,
     services,
     unrecovered_nodes,
 )
@@ -58,7 +60,7 @@ class _Run(NamedTuple):
 
     overall: Service
     kinds: Sequence[KindService]
-    streams: Sequence[Outage]
+    partial: Sequence[Outage]
     timeline: Timeline
     unrecovered_nodes: Sequence[tuple[str, bool]]
     last_fault_start: float
@@ -68,13 +70,13 @@ class _Run(NamedTuple):
 def _recovery_in_window(inputs: MeasureInput) -> Measurement:
     marked, spans = inputs.window.kind is WindowKind.BETWEEN, inputs.spans
     faults = [each for each in inputs.timeline.faults if not marked or spans.contains(each.start)]
-    return recovery(inputs.operations, inputs.timeline, faults, stream_outages(inputs))
+    return recovery(inputs.operations, inputs.timeline, faults, _partial_outages(inputs))
 
 
 @per_window("downtime", worst=inf)
 def _downtime_in_window(inputs: MeasureInput) -> Measurement:
     return _if_idle(inputs, "s") or downtime(
-        inputs.operations, inputs.spans, inputs.timeline, stream_outages(inputs)
+        inputs.operations, inputs.spans, inputs.timeline, _partial_outages(inputs)
     )
 
 
@@ -82,8 +84,16 @@ def _downtime_in_window(inputs: MeasureInput) -> Measurement:
 def _availability_in_window(inputs: MeasureInput) -> Measurement:
     idle = _if_idle(inputs, "ratio")
     return idle or availability_over_time(
-        inputs.operations, inputs.spans, inputs.timeline, stream_outages(inputs)
+        inputs.operations, inputs.spans, inputs.timeline, _partial_outages(inputs)
     )
+
+
+def _partial_outages(inputs: MeasureInput) -> list[Outage]:
+    """Return the outages of subscribers and of keys, during which other requests are served."""
+    timeline = inputs.timeline
+    first_fault = min((each.start for each in timeline.faults), default=inf)
+    of_keys = key_outages(before_final_heal(inputs.operations, timeline), first_fault, timeline.end)
+    return [*stream_outages(inputs), *of_keys]
 
 
 def _if_idle(inputs: MeasureInput, unit: str) -> Measurement | None:
@@ -96,20 +106,20 @@ def recovery(
     operations: Sequence[Operation],
     timeline: Timeline,
     faults: Sequence[FaultWindow],
-    streams: Sequence[Outage] = (),
+    partial: Sequence[Outage] = (),
 ) -> Measurement:
     """Measure the longest outage that began during each of `faults` or just after it.
 
     The value is that of the worst fault. A leader's crash counts from the crash to the first
-    operation served after it, and a paused follower counts next to nothing. `streams` are the
-    outages of subscribers.
+    operation served after it, and a paused follower counts next to nothing. `partial` has the
+    outages of subscribers and of keys.
     """
     if not faults:
         return no_measurement("s", "no fault was active")
     overall, kinds = services(operations, timeline)
     failing = unrecovered_nodes(overall, timeline)
     last_start = max(each.start for each in timeline.faults)
-    run = _Run(overall, kinds, streams, timeline, failing, last_start)
+    run = _Run(overall, kinds, partial, timeline, failing, last_start)
     found = sorted((_recovery(each, run) for each in faults), key=lambda each: -each.value)
     if not any(overall.was_due(fault.start, inf) for fault in faults) and not found[0].value:
         return no_measurement("s", found[0].reason, len(faults))
@@ -121,21 +131,21 @@ def recovery(
     measured = Measurement(
         found[0].value, "s", len(faults), lines, widest.reason, data, within=bounds
     )
-    hidden = [e for e in hidden_outages(overall, kinds, streams, timeline) if e.cause in faults]
+    hidden = [e for e in hidden_outages(overall, kinds, partial, timeline) if e.cause in faults]
     if hidden and bounds.high < inf:
         return replace(measured, within=Bounds(bounds.low, inf), reason=hidden[0].describe())
     return measured
 
 
 def _recovery(fault: FaultWindow, run: _Run) -> _Recovery:
-    overall, kinds, streams, timeline, failing, last_start = run
+    overall, kinds, partial, timeline, failing, last_start = run
     name = f"{fault.name} at {seconds(fault.start)} s"
     end = min(timeline.end, inf if fault.end is None else fault.end + timeline.settle)
     load = next((start for start, last in timeline.load_spans if fault.start < last), inf)
     # Shorter gaps between served operations cannot be the longest outage by much.
     outages = list(overall.outages(fault.start, end, overall.longest_gap(fault.start, end) / 2))
-    outages += _from(fault.start, end, streams)
-    possible = list(outages)
+    possible = [*outages, *_from(fault.start, end, partial)]
+    outages += (each for each in _from(fault.start, end, partial) if each.certain)
     expected = [kind for kind in kinds if _is_expected(kind, fault, load)]
     known = max((outage.length for outage in outages), default=0.0)
     for kind in expected:
@@ -150,7 +160,7 @@ def _recovery(fault: FaultWindow, run: _Run) -> _Recovery:
     if fault.start >= last_start:
         # A service that came back for a moment and then stayed down has not recovered.
         possible += filter(None, (each.final_outage() for each in (overall, *expected)))
-        possible += (each for each in _from(fault.start, inf, streams) if each.is_open)
+        possible += (each for each in _from(fault.start, inf, partial) if each.is_open)
     untested = [kind.kind for kind in expected if isinf(kind.first_served_since(fault.start))]
     if ongoing := next((outage for outage in possible if outage.is_open), None):
         reason = f"after {name}, {_not_recovered(ongoing)}"
@@ -168,10 +178,18 @@ def _recovery(fault: FaultWindow, run: _Run) -> _Recovery:
     return _Recovery(fault, worst, Bounds(low, inf), reason)
 
 
-def _from(start: float, end: float, streams: Sequence[Outage]) -> list[Outage]:
-    """Return the outages of subscribers that overlap a span, without their parts before it."""
-    found = ((max(start, e.start), e) for e in streams if e.start <= end and start < e.end)
-    return [replace(e, start=at, earliest=at, certain=[(at, e.end)]) for at, e in found]
+def _from(start: float, end: float, outages: Sequence[Outage]) -> list[Outage]:
+    """Return the outages that overlap a span, without their parts before it."""
+    return [
+        replace(
+            each,
+            start=max(start, each.start),
+            earliest=max(start, each.earliest),
+            certain=[(max(start, a), b) for a, b in each.certain if start < b],
+        )
+        for each in outages
+        if each.start <= end and start < each.end
+    ]
 
 
 def _is_expected(kind: KindService, fault: FaultWindow, load: float) -> bool:
@@ -202,7 +220,7 @@ def downtime(
     operations: Sequence[Operation],
     spans: Intervals,
     timeline: Timeline,
-    streams: Sequence[Outage] = (),
+    partial: Sequence[Outage] = (),
 ) -> Measurement:
     """Measure the total length of the outages inside the given spans.
 
@@ -224,8 +242,9 @@ def downtime(
                 if not outage.kind or (inside.certain and service.was_served(-inf, outage.start)):
                     observed.append(inside)
     for start, end in spans.spans:
-        for outage in _from(start, end, streams):
-            observed.append(inside := _clipped(outage, end))
+        for outage in _from(start, end, partial):
+            inside = _clipped(outage, end)
+            observed += [inside] if inside.certain else []
             possible.append(inside if end < timeline.end else outage)
     observed = [each for each in observed if each.counts(each.length)]
     total = _total((each.start, each.end) for each in observed)
@@ -277,7 +296,7 @@ def availability_over_time(
     operations: Sequence[Operation],
     spans: Intervals,
     timeline: Timeline,
-    streams: Sequence[Outage] = (),
+    partial: Sequence[Outage] = (),
 ) -> Measurement:
     """Measure the fraction of the spans' time that is not downtime.
 
@@ -286,7 +305,7 @@ def availability_over_time(
     """
     if spans.duration <= 0:
         return no_measurement("ratio", "the window has no length", len(operations))
-    down = downtime(operations, spans, timeline, streams)
+    down = downtime(operations, spans, timeline, partial)
     assert down.value is not None
     most, least = (max(0.0, 1 - each / spans.duration) for each in down.interval)
     return replace(

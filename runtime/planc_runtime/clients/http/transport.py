@@ -91,6 +91,7 @@ class HttpTransport:
         """The body length of each cached response head, by operation."""
         self._pending_result: Any = None
         """The response or error of a request that the fast path has already sent."""
+        self.asked: Endpoint | None = None
         self.sent = False
         self.applied = False
         """True if a 303 reported that the last operation took effect, so it must not be
@@ -101,7 +102,7 @@ class HttpTransport:
         applied = self.applied = self.sent = False
         request, location = self._request(operation, scope), None
         for hops in itertools.count():
-            self.sent = applied
+            self.asked, self.sent = endpoint, applied
             try:
                 response = await self._send(endpoint, request)
             except NotSent as error:
@@ -142,6 +143,10 @@ class HttpTransport:
             reply = replace(reply, outcome=Outcome.UNKNOWN, error_class=ReplyClass.ERROR)
         reply.node = endpoint.node
         return reply
+
+    def take_errors(self) -> Sequence[Reply]:
+        """See `ShardedTransport`. This one leaves a node only after a redirect."""
+        return ()
 
     def _request(self, operation: OperationSpec, scope: Scope) -> HttpRequest:
         """Return the request of an operation. It is built once and reused for retries on other

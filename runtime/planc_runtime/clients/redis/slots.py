@@ -73,8 +73,9 @@ def _words(request: bytes, most: int) -> list[bytes]:
 class SlotMap:
     """One client's view of a cluster. It names only nodes that the client was given."""
 
-    def __init__(self, nodes: Sequence[Endpoint] = ()) -> None:
+    def __init__(self, nodes: Sequence[Endpoint] = (), follows_roles: bool = False) -> None:
         self.nodes = nodes
+        self._follows_roles = follows_roles
         self.owners: list[Endpoint | None] = []
         """The owner of each slot; empty until a node has answered CLUSTER SLOTS."""
         self.suspects: set[str] = set()
@@ -92,6 +93,9 @@ class SlotMap:
         if (owner := self.owner(request)) is None:
             return default
         choices = (owner, default, *self.nodes)
+        if self._follows_roles and owner.leads is not None and not owner.leads():
+            # A frozen owner would never say that it has been replaced, but any primary does.
+            choices = (*(each for each in self.nodes if each.leads and each.leads()), *choices)
         return next((each for each in choices if each.node not in self.suspects), default)
 
     def suspect(self, node: Endpoint) -> None:

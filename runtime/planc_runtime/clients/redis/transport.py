@@ -5,7 +5,7 @@ A connection error is a definite failure only if the command had not been sent.
 
 import asyncio
 from collections.abc import Callable, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from functools import partial
 from typing import Any, cast
 
@@ -72,12 +72,13 @@ class RedisTransport:
         self._needs_map = cluster
         self._has_no_map = False
         """True if the servers redirect but do not support CLUSTER SLOTS."""
+        self._errors: list[Reply] = []
         self.asked: Endpoint | None = None
         self.sent = False
 
     def meet(self, nodes: Sequence[Endpoint]) -> None:
         """See `RedirectingTransport`."""
-        self._slots = SlotMap(nodes if len(nodes) > 1 else ())
+        self._slots = SlotMap(nodes if len(nodes) > 1 else (), self._spec.follows_roles)
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         first, self._pending_result = self._pending_result, None
@@ -103,6 +104,10 @@ class RedisTransport:
                 break
             if (target := await self._redirected(response.error, endpoint, down)) is None:
                 break
+            if endpoint.node in down:
+                self._errors.append(
+                    replace(self._refused(words, response.error), node=endpoint.node)
+                )
             endpoint = target
             self._spec.added[Added.RESENT] += 1
             response = await self._send(endpoint, request, asking=response.error.startswith("ASK "))
@@ -117,6 +122,11 @@ class RedisTransport:
                 raise unserved
         reply.node = endpoint.node
         return reply
+
+    def take_errors(self) -> Sequence[Reply]:
+        """See `ShardedTransport`."""
+        errors, self._errors = self._errors, []
+        return errors
 
     async def _send(self, node: Endpoint, request: bytes, *, asking: bool = False) -> RedisReply:
         """Return the reply to a command; raises NotSent, NoResponse."""

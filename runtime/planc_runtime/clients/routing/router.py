@@ -79,6 +79,7 @@ class RoutedConnection:
         if spec.hang_ups is not None:
             self._fast_path, self._ask = None, partial(ask_impatiently, spec.hang_ups, transport)
         self._waiting = transport if isinstance(transport, WaitingTransport) else None
+        self._sharded = transport if isinstance(transport, ShardedTransport) else None
         self._permanent = False
         """True if the last refusal was permanent."""
         self._chosen = False
@@ -196,6 +197,7 @@ class RoutedConnection:
         """
         last = Reply(Outcome.FAIL, error="no primary", error_class=ReplyClass.ERROR)
         login_failure: Reply | None = None
+        error_of_owner: Reply | None = None
         attempts = Attempts()
         previous: tuple[Reply, float] | None = None
         for tries in range(1, 1_000_000):
@@ -203,13 +205,15 @@ class RoutedConnection:
             if self._avoids(endpoint) and not (sent and tries == 1):
                 can_retry = True
             else:
-                if self._misdirected(last):
+                if is_referral := self._misdirected(last):
                     self._spec.added[Added.RESENT] += 1
                 if previous is not None:
-                    attempts.add(*previous)
+                    attempts.add(*previous, is_referral=is_referral)
                 began = self._clock()
                 last, can_retry = await self._try_node(endpoint, operation_spec, scope, deadline)
                 previous = last, began
+                for error_of_owner in self._sharded.take_errors() if self._sharded else ():
+                    attempts.add(error_of_owner, began)
                 if self._spec.passed_on is not None and (can_retry or last.node != endpoint.node):
                     self._spec.passed_on.add((endpoint.node, round(self._clock(), 1)))
             if last.reply_class is ReplyClass.LOGIN_FAILED:
@@ -225,6 +229,9 @@ class RoutedConnection:
                     break
                 attempts.is_refused_by_all = True
                 await asyncio.sleep(PAUSE)
+        if error_of_owner is not None and self._misdirected(last):
+            # The node that has only pointed back to the owner is not to blame.
+            last = error_of_owner
         attempts.note_in(last)
         return self._noted(last, operation_spec, scope, endpoint)
 
@@ -268,8 +275,8 @@ class RoutedConnection:
             answered.is_singled_out = reply.is_singled_out
             return answered, self._misdirected(reply)
         self.was_driven_away |= endpoint is self._endpoints[self._home]
-        if isinstance(self._transport, ShardedTransport):
-            endpoint = self._transport.asked or endpoint
+        if self._sharded is not None:
+            endpoint = self._sharded.asked or endpoint
         await self._transport.drop(endpoint)
         fails_over = can_retry and reply.outcome is Outcome.FAIL and len(self._endpoints) > 1
         reply.node = endpoint.node

@@ -468,7 +468,7 @@ class CallExecutor:
         *,
         start: int = 0,
     ) -> Connection:
-        spec = self.client_factory.client_spec(client, host=host)
+        spec = replace(self.client_factory.client_spec(client, host=host), follows_roles=True)
         if clauses := CLAUSES.get():
             spec = clauses.applied_to(spec)
         if spec.timeout < min_timeout:

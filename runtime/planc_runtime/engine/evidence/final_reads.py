@@ -47,6 +47,7 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.declarations.entities import Client, Workload
+from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.operation_verbs import STEPS
 lazy from planc_runtime.engine.evidence.refusing_followers import leader_if_followers_refuse
 lazy from planc_runtime.engine.evidence.replica_reads import ReplicaReads
@@ -76,6 +77,8 @@ class FinalReads:
     """The replicas that should have answered the latest final reads, and did not."""
     replaced_primaries: dict[str | None, set[str]] = field(default_factory=lambda: defaultdict(set))
     """For each cluster, the old primaries whose data was not checked."""
+    _holds_data: dict[str, bool] = field(default_factory=dict)
+    """For each node that was asked, whether it may hold a key that the final reads have read."""
     _retry_times: dict[float, RetryTime] = field(default_factory=dict)
     """One for all reads after each load or fault."""
 
@@ -135,6 +138,22 @@ class FinalReads:
         self.recorder.remark(*report.remarks)
         self.replica_doubts.extend(report.doubts)
         self.replaced_primaries[reader.cluster_tag.name].update(report.replaced)
+        for node in (each.node for each in reader.endpoints if reference):
+            name = reader.cluster_tag.display_name(node)
+            is_holder = node not in report.of_other_shards
+            self._holds_data[name] = is_holder or self._holds_data.get(name, False)
+
+    def doubts(self) -> list[str]:
+        """Return why the checks of the final state cannot pass."""
+        restarts = [e.record for e in self.faults.all if e.kind in HEALED_BY_START]
+        targets = [name for each in restarts for name in each.targets]
+        if not targets or any(self._holds_data.get(name, True) for name in targets):
+            return self.replica_doubts
+        idle = (
+            f"no written key belongs to a node of `{restarts[0].name}`, so it had nothing to "
+            "lose: write more keys, or choose a node of their shard"
+        )
+        return [*self.replica_doubts, idle]
 
     def _never_acknowledged(self, workload: Workload, keys: Sequence[Arguments]) -> set[Arguments]:
         """Return the keys that may not exist, so that no retry would make them readable."""

@@ -52,7 +52,7 @@ class Gatherer:
             self._note_read_back()
 
     def _note_read_back(self) -> None:
-        doubts, lags = self.final_reads.replica_doubts, self.final_reads.probe_lags
+        doubts, lags = self.final_reads.doubts(), self.final_reads.probe_lags
         rounds, seconds = sum(each.rounds for each in lags), sum(each.seconds for each in lags)
         absence = max((each.last_miss - each.first_miss for each in lags), default=0.0)
         delay = self.convergence.extender.overload.explain_delay(lags[0].first_miss) if lags else ""

@@ -1,7 +1,7 @@
 """The requests of final reads: the probe write, and the reads of keys with their retries."""
 
 import asyncio
-from collections.abc import Container, Sequence
+from collections.abc import Container, Hashable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
@@ -109,8 +109,8 @@ class KeyReader:
     route: Route
     workload: str
     """The workload whose keys it reads, or an empty string for those of calls."""
-    referring: set[str | None] = field(default_factory=set)
-    """The nodes that have answered a read by saying that another node is responsible."""
+    referred: dict[str | None, set[Hashable]] = field(default_factory=dict)
+    """For each node, the keys for which it has answered that another node is responsible."""
 
     @property
     def read_operation(self) -> Operation:
@@ -174,6 +174,9 @@ class KeyReader:
         if spec.route == "each" and node is None:
             # That route resends nothing, so a write and its read could never both find a leader.
             spec = replace(spec, route="any")
+        if node is not None:
+            # A node that has named another one would only repeat that until the timeout.
+            spec = replace(spec, resends=False)
         return connect(spec, endpoints, clock=self.world.now, rng=rng)
 
     def past(self, node: str | None) -> KeyReader | None:
@@ -320,7 +323,7 @@ class KeyReader:
             complete_operation(operation, reply, self.world, self.oplog, self.history)
             operation.node = operation.node or node
             if reply.fields.get("status") in MISDIRECTED:
-                self.referring.add(operation.node)
+                self.referred.setdefault(operation.node, set()).add(canonical(operation.key))
             if is_avoided or self.route.omits(operation.node):
                 operation.extra[OFF_ROUTE] = True
             if is_avoided and self.route.shares_data(operation.node):

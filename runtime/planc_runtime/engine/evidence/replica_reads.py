@@ -17,15 +17,18 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.operation_kinds import OFF_ROUTE
+from planc_runtime.history.operation_kinds import OFF_ROUTE, PROBE_KEY
 from planc_runtime.history.windows import CONVERGENCE
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import KEY_MISSING
 from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.faults import FAULTS, HEALED_BY_START
 from planc_vocabulary.operation_verbs import LOCAL_READ
+from planc_vocabulary.phrases import plural
 
 _REJOIN = 3.0
 """Seconds for which a replica that answers may still refuse some of the keys."""
+_SAMPLED_KEYS = 32
 _Reads = dict[Hashable, Operation]
 """The last successful read of each key."""
 
@@ -37,6 +40,8 @@ class ReplicaReport:
     """Why the checks of the final state cannot pass."""
     replaced: list[str] = field(default_factory=list)
     """See `Route.replaced`."""
+    of_other_shards: list[str] = field(default_factory=list)
+    """The nodes that hold none of the keys."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,6 +51,8 @@ class ReplicaReads:
     phases: RunPhases
     _answers: dict[str, _Reads] = field(default_factory=dict)
     """For each node that was asked. They include the answers to which it has redirected."""
+    _foreign: dict[str, set[Hashable]] = field(default_factory=dict)
+    """For each node of a sharded store, the keys of the other shards."""
     _report: ReplicaReport = field(default_factory=ReplicaReport)
 
     async def compare_with(self, reads: Sequence[Operation]) -> ReplicaReport:
@@ -65,7 +72,7 @@ class ReplicaReads:
         self._answers.update({node: {} for node in nodes})
         # The nodes are asked side by side, so that a silent one does not hold up the others.
         await run_concurrently(self._ask(node, _arguments(reference)) for node in nodes)
-        # Each node of a sharded store may refuse the keys of the others.
+        await run_concurrently(self._learn_shard(node, reference) for node in nodes)
         complete = [node for node in nodes if len(self._own(node)) == len(reference)]
         all_serve = len(complete) > 1 or not self._may_followers_refuse()
         expected = [e for e in nodes if all_serve or self._own(e)] if complete else []
@@ -82,8 +89,42 @@ class ReplicaReads:
                 "over, and it has not rejoined"
             )
         self._record_differences(reference)
-        self._remark_on_unchecked(list(self._answers))
+        self._doubt_unowned(reference)
+        others = self._report.of_other_shards
+        self._remark_on_unchecked([each for each in self._answers if each not in others])
         return self._report
+
+    async def _learn_shard(self, node: str, reference: _Reads) -> None:
+        """A node that serves some keys, and refers others to another node, belongs to a shard.
+
+        One that refers all keys is a follower, unless it serves keys that nobody has written.
+        """
+        referred = self.reader.referred.get(node, set()) - self._own(node).keys()
+        if self._own(node):
+            is_sharded = all(len(self._own(each)) < len(reference) for each in self._answers)
+            self._foreign[node] = referred if is_sharded else set()
+        elif referred >= reference.keys() and await self._serves_other_keys(node, reference):
+            self._foreign[node] = referred
+            self._report.of_other_shards.append(node)
+
+    async def _serves_other_keys(self, node: str, reference: _Reads) -> bool:
+        restarts = (each for each in self.faults if each.kind in HEALED_BY_START)
+        was_restarted = any(self._name(node) in each.targets for each in restarts)
+        # The answer matters only for a node that must be checked, or that is evidence.
+        if not (was_restarted or self.reader.has_separate_local_read):
+            return False
+        trial = replace(self.reader, history=History(), referred={})
+        await trial.read(_keys_like(_arguments(reference)[0]), node, retry_for=0.0)
+        return any(o.succeeded or o.reply_class in KEY_MISSING for o in trial.history)
+
+    def _doubt_unowned(self, reference: _Reads) -> None:
+        """No node may disown a key, because then no copy of it would be checked."""
+        if not (self.reader.has_separate_local_read and self._foreign.keys() >= set(self._answers)):
+            return
+        if unowned := set(reference).intersection(*self._foreign.values()):
+            self._report.doubts.append(
+                f"each node redirected the `{LOCAL_READ}` of {plural(len(unowned), 'key')}"
+            )
 
     def _may_hold_back(self, fault: FaultSummary) -> bool:
         """Return whether a fault can still keep a running replica from catching up."""
@@ -95,7 +136,7 @@ class ReplicaReads:
     def _may_followers_refuse(self) -> bool:
         """The client or the service must have said so, or a load seen it before the faults."""
         reader = self.reader
-        if reader.client.route == "leader" or reader.referring:
+        if reader.client.route == "leader" or reader.referred:
             return True
         cluster, name = reader.cluster_tag.name, reader.read_operation.name
         reads = (o for o in reader.oplog.history if o.f == name and o.cluster == cluster)
@@ -114,6 +155,9 @@ class ReplicaReads:
     async def _ask_for_the_rest(self, node: str, reference: _Reads) -> None:
         """Give a node the time to start and to rejoin, and doubt one that keeps failing."""
         answers, name = self._answers[node], self._name(node)
+        foreign = self._foreign.get(node, set())
+        if not (reference := {key: read for key, read in reference.items() if key not in foreign}):
+            return
         if not answers:
             is_optional, first = self._may_be_silent(node), _arguments(reference)[:1]
             error = await self._ask(node, first, _REJOIN if is_optional else PATIENCE)
@@ -182,6 +226,16 @@ class ReplicaReads:
 
     def _name(self, node: str) -> str:
         return self.reader.cluster_tag.display_name(node)
+
+
+def _keys_like(arguments: Arguments) -> list[Arguments]:
+    """Return keys of the same type as a given one, of which each shard is likely to own some."""
+    match arguments:
+        case (str(),):
+            return [(f"{PROBE_KEY}-{number}",) for number in range(_SAMPLED_KEYS)]
+        case (int(key),):
+            return [(key + 1 + number,) for number in range(_SAMPLED_KEYS)]
+    return []
 
 
 def _successes(reads: Iterable[Operation]) -> _Reads:

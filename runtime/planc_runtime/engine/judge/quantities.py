@@ -7,6 +7,7 @@ without an excuse. So a quantity reads operations and times only through its `vi
 from collections.abc import Sequence
 from dataclasses import replace
 from math import inf
+from operator import attrgetter
 from typing import cast
 
 from planc_runtime.checkers.measures import Measurement, measure
@@ -22,6 +23,7 @@ from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history import History
 from planc_runtime.history.windows import Intervals, Time, Window
 from planc_vocabulary.measures import MEASURES_BY_LABEL
+lazy from planc_runtime.history.errors_of_nodes import at_nodes
 
 _SLACK = 0.05
 """The seconds by which the end of a block may precede the time that the plan gives for it."""
@@ -63,7 +65,7 @@ def _of_measure(quantity: Measured, record: RunRecord, view: OverloadCorrection)
 def operations_of(wanted: Measured, runs: MeasuredRuns) -> History:
     history = runs.history if wanted.on is None else runs.history.of_workload(wanted.on.name)
     nodes = wanted.nodes
-    return history if nodes is None else history.where(lambda o: o.display_node in nodes)
+    return history if nodes is None else History(list(at_nodes(history, nodes)))
 
 
 def _with_unplaced_errors(
@@ -73,8 +75,9 @@ def _with_unplaced_errors(
     nodes, sent = wanted.nodes or (), operations_of(replace(wanted, nodes=None), runs)
     if all(each.node is not None or each.served for each in sent):
         return found
-    possible = sent.where(lambda o: o.display_node in nodes or (o.node is None and not o.served))
-    other = of_operations(wanted, runs, view, possible)
+    unplaced = (each for each in sent if each.node is None and not each.served)
+    possible = sorted([*at_nodes(sent, nodes), *unplaced], key=attrgetter("index"))
+    other = of_operations(wanted, runs, view, History(possible))
     reason = "some requests that were not served may have been meant for these nodes"
     return found if other.value is None else found.widened(other.interval, reason)
 

@@ -19,6 +19,7 @@ from planc_runtime.results.summary import Reason
 from planc_vocabulary.faults import DAMAGING, FREEZING, HEALED_BY_START
 from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import ResultKind
+lazy from planc_runtime.checkers.measures.key_outages import key_outages
 
 _REMOVING = HEALED_BY_START | FREEZING | {"isolate"}
 _RECENT = 1.0
@@ -42,6 +43,9 @@ class _Absence:
     """The nodes that have not served a change that was sent late in the bound."""
     last_failure: Operation | None = None
     is_decided: bool = False
+    changes: list[Operation] = field(default_factory=list)
+    """Those that have ended."""
+    keys_judged_at: float = -inf
 
     @property
     def silent_since(self) -> float:
@@ -134,6 +138,19 @@ class MajorityService:
         since = absence.silent_since
         if now >= since + self._bound and self._extender.patience(since, self._bound).is_over(now):
             self._decide(absence, now - since)
+        elif now >= max(absence.began, absence.keys_judged_at) + self._bound:
+            self._judge_keys(absence)
+
+    def _judge_keys(self, absence: _Absence) -> None:
+        """The majority must serve each key. One shard may have lost all its nodes in a minority."""
+        now = absence.keys_judged_at = self._phases.now()
+        for outage in key_outages(absence.changes, absence.began, now):
+            began, ended = max(outage.certain, key=lambda e: e[1] - e[0], default=(now, now))
+            if self._extender.patience(began, self._bound).is_over(ended):
+                seconds = ended - began
+                text = f"no {outage.kind} was acknowledged for {seconds:.1f} s"
+                self._violation = Refuted(f"{text} without {absence.names}")
+                absence.is_decided = True
 
     def _read_operations(self, absence: _Absence) -> None:
         operations, away = self._oplog.history.operations, {node.name for node in absence.away}
@@ -144,6 +161,7 @@ class MajorityService:
             if operation.completed is None and operation.error is None:
                 self._in_flight.append(operation)
             elif is_change(normalized := normalize_operation(operation)):
+                absence.changes.append(operation)
                 is_late = operation.invoked >= absence.silent_since + _LATE_SHARE * self._bound
                 if operation.node not in away and needed_consent(normalized):
                     self._end_outage(absence, operation.completed or self._phases.now())
@@ -210,6 +228,8 @@ class MajorityService:
         absence, self._absence = self._absence, None
         if absence is None or absence.is_decided:
             return
+        if self._phases.now() - absence.began > self._bound:
+            self._judge_keys(absence)
         seconds = self._phases.now() - absence.silent_since
         if seconds > self._bound and self._was_asked(absence):
             self._end_outage(absence, self._phases.now())

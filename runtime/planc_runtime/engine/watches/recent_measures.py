@@ -15,6 +15,7 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history import History
+from planc_runtime.history.errors_of_nodes import at_nodes
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.scraped_metric import ScrapedMetric
@@ -66,10 +67,9 @@ class RecentMeasures:
         # A request that timed out counts when it ends. One in flight has no outcome yet.
         recent = [
             each
-            for each in history[first:]
+            for each in (history[first:] if nodes is None else at_nodes(history[first:], nodes))
             if each.workload and each.completed is not None and each.completed >= start
             if wanted.on is None or each.workload == wanted.on.name
-            if nodes is None or each.display_node in nodes
             if not is_stream_event(each)
         ]
         if not recent and MEASURES_BY_LABEL[wanted.name].type == "rate":

@@ -1,0 +1,1 @@
+"""Verdicts on a store that divides its keys among groups of nodes."""

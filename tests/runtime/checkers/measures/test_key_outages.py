@@ -1,0 +1,79 @@
+"""An outage belongs to keys: a dead shard is one, and errors that strike any key are none."""
+
+from random import Random
+
+import pytest
+
+from planc_runtime.checkers.measures import measure
+from planc_runtime.checkers.measures.key_outages import key_outages
+from planc_runtime.history import FaultWindow, Outcome, Timeline
+from planc_runtime.history.windows import Load
+from support.histories import history, op
+
+START, HEAL, END = 4.0, 12.0, 20.0
+TIMELINE = Timeline(
+    0.0, END, [FaultWindow("crash n1", START, HEAL)], workloads={"load": Load("kv", "store", END)}
+)
+
+
+def requests(fails, *, keys=30, rate=50, seed=0):
+    rng, sent = Random(seed), []
+    for number in range(int(END * rate)):
+        at, key = number / rate, rng.randrange(keys)
+        error = "500" if fails(at, key, rng) else None
+        outcome = Outcome.UNKNOWN if error else Outcome.OK
+        times, node = (at, at + 0.002), f"n{key % 3 + 1}"
+        sent.append(op(0, "read", f"k{key}", at=times, outcome=outcome, error=error, node=node))
+    return sent
+
+
+def dead_shard(at, key, _):
+    return START <= at < HEAL and key % 3 == 0
+
+
+@pytest.mark.parametrize("keys", [3, 30, 300])
+@pytest.mark.parametrize("noise", [0, 0.03])
+@pytest.mark.parametrize("name", ["recovery", "downtime"])
+def test_a_dead_shard_is_an_outage_of_its_length(name, noise, keys):
+    def fails(at, key, rng):
+        return dead_shard(at, key, rng) or (START <= at < HEAL and rng.random() < noise)
+
+    for seed in range(5):
+        found = measure(name, history(*requests(fails, keys=keys, seed=seed)), TIMELINE)
+
+        assert found.interval.low > 5
+        assert found.value == pytest.approx(HEAL - START, abs=1.5)
+
+
+def test_the_outage_names_its_keys_and_their_node():
+    (outage,) = key_outages(requests(dead_shard, keys=3), START, END)
+
+    assert outage.kind == "read of k0 on n1"
+
+
+def test_a_shard_that_never_returns_has_no_upper_bound():
+    sent = requests(lambda at, key, _: at >= START and key % 3 == 0)
+
+    assert measure("recovery", history(*sent), TIMELINE).interval.high == float("inf")
+
+
+def test_two_outages_do_not_include_the_time_between_them():
+    sent = requests(lambda at, key, _: (4 <= at < 8 or 14 <= at < 18) and key % 3 == 0)
+
+    assert [round(each.length) for each in key_outages(sent, START, END)] == [4, 4]
+
+
+@pytest.mark.parametrize("keys", [2, 30, 1000])
+@pytest.mark.parametrize("share", [0.05, 0.33, 0.66, 1])
+def test_errors_that_strike_any_key_are_no_outage_of_keys(share, keys):
+    def fails(at, _, rng):
+        return (START <= at < 8 or 10 <= at < HEAL) and rng.random() < share
+
+    for seed in range(10):
+        found = key_outages(requests(fails, keys=keys, seed=seed), START, END)
+
+        assert [each for each in found if each.certain or each.length > 1] == []
+
+
+def test_a_key_that_has_never_worked_has_no_outage():
+    assert key_outages(requests(lambda _, key, rng: key == 0, keys=5), START, END) == []
