@@ -133,7 +133,7 @@ class PlanLexer(RegexLexer):
             (r"[A-Za-z_]\w*(?=\()", Name.Function),
             (r"(?<=\.)[A-Za-z_]\w*", Name.Attribute),
             (r"[A-Za-z_]\w*", Name),
-            (r"->|\.\.|\+/-|==|!=|<=|>=|[<>+*/%=|-]", Operator),
+            (r"->|\.\.|\+/-|==|!=|<=|>=|[<>+*/%=|^&-]", Operator),
             (r"[{}()\[\],;:.]", Punctuation),
         ],
         "text": [

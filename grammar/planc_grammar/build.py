@@ -26,7 +26,7 @@ _OPTIONS: dict[str, Any] = {
     "maybe_placeholders": True,
 }
 _INTENDED_CONFLICT = re.compile(
-    r"terminal (LPAR|LSQB|MINUS): .*<(range|signed|population|moment|soft_name) :"
+    r"terminal (LPAR|LSQB|MINUS): .*<(range|intersection|signed|population|moment|soft_name) :"
     r"|terminal NAME: .*: (CALL|TO)>|terminal TEXT: .*: PYTHON>"
     r"|<(measure|measured|measured_nodes) :|terminal (OF|AFTER|RATE|IN|OVER): .*<soft_name :"
 )

@@ -29,9 +29,11 @@ module.exports = grammar({
   conflicts: $ => [
     [$.exec_call, $.soft_name],
     [$.keys],
+    [$._rate_load_setting, $.soft_name],
     [$.python_call, $.soft_name],
     [$.client_token, $.soft_name],
-    [$._range, $._binary_sum],
+    [$._intersection, $._binary_sum],
+    [$._binary_intersection, $._binary_sum],
     [$._signed, $._function_call_postfix],
     [$._signed, $._index_postfix, $.slice],
     [$.expect_reached, $.soft_name],
@@ -776,7 +778,7 @@ module.exports = grammar({
 
     when: $ => seq('when', $._expr, $.block, optional(seq('else', $.block))),
 
-    assign: $ => seq('set', $.name, repeat($._step_inside), '=', choice($._expr, $._asking, $._qualified_call)),
+    assign: $ => seq('set', choice($._pattern, seq($.name, repeat1($._step_inside))), '=', choice($._expr, $.bare_tuple, $._asking, $._qualified_call)),
 
     repeat_until: $ => seq('repeat', 'until', $._observed, 'within', $._expr, $.block),
 
@@ -887,9 +889,13 @@ module.exports = grammar({
     _setting_nodes_run_target: $ => seq('on', $.targets),
 
     _run_settings: $ => choice(
-      seq($._run_setting, repeat(seq(',', choice($._run_setting, $.mix_part))), optional(seq(',', $._run_nodes))),
-      $._run_nodes,
+      seq($._run_setting, repeat(seq(',', choice($._run_setting, $.mix_part))), optional(seq(',', $._from_nodes))),
+      $._from_nodes,
     ),
+
+    _from_nodes: $ => seq($._run_nodes, repeat(seq(',', $.further_target)), optional(seq(',', $._run_setting, repeat(seq(',', choice($._run_setting, $.mix_part)))))),
+
+    further_target: $ => $._target,
 
     _run_setting: $ => choice(
       $._load_setting,
@@ -901,7 +907,9 @@ module.exports = grammar({
 
     _steps_run_setting: $ => seq('steps', $._expr, optional(seq('of', $.mix_part))),
 
-    _run_nodes: $ => alias($._setting_nodes_listing_setting, $.setting_nodes),
+    _run_nodes: $ => alias($._setting_nodes_run_nodes, $.setting_nodes),
+
+    _setting_nodes_run_nodes: $ => seq('nodes', $._target),
 
     _explored_item: $ => choice(
       $._statement,
@@ -1563,7 +1571,7 @@ module.exports = grammar({
     comparisons: $ => seq($._range, repeat1(seq(choice($.comparison, seq(optional('not'), choice('in', 'contains', 'matches', $.affix))), $._range))),
 
     _range: $ => choice(
-      $._sum,
+      prec(1, $._union),
       $.range_of,
       $.spread,
     ),
@@ -1571,6 +1579,27 @@ module.exports = grammar({
     range_of: $ => seq($._sum, '..', $._sum),
 
     spread: $ => seq($._sum, '+/-', $._sum),
+
+    _union: $ => choice(
+      $._exclusion,
+      alias($._binary_union, $.binary),
+    ),
+
+    _binary_union: $ => seq($._union, '|', $._exclusion),
+
+    _exclusion: $ => choice(
+      $._intersection,
+      alias($._binary_exclusion, $.binary),
+    ),
+
+    _binary_exclusion: $ => seq($._exclusion, '^', $._intersection),
+
+    _intersection: $ => choice(
+      $._sum,
+      alias($._binary_intersection, $.binary),
+    ),
+
+    _binary_intersection: $ => seq($._intersection, '&', $._sum),
 
     _sum: $ => choice(
       $._product,
@@ -1796,7 +1825,7 @@ module.exports = grammar({
 
     interpolation: $ => seq(token.immediate('{'), choice($._expr, seq('peers', $.text, optional(seq('join', $.text)), optional(seq('when', $._expr)))), optional($.format), '}'),
 
-    format: $ => seq(':', token.immediate(/[^{}"\n]+/)),
+    format: $ => seq(':', repeat1(choice(token.immediate(/[^{}"\n]+/), $.interpolation))),
 
     comment: $ => /#[^\n]*/,
   },

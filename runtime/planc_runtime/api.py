@@ -88,6 +88,7 @@ from planc_runtime.plan.expressions.compound_expr import contains as contains
 from planc_runtime.plan.expressions.compound_expr import either as either
 from planc_runtime.plan.expressions.compound_expr import ends_with as ends_with
 from planc_runtime.plan.expressions.compound_expr import if_else as if_else
+from planc_runtime.plan.expressions.compound_expr import infix as infix
 from planc_runtime.plan.expressions.compound_expr import is_in as is_in
 from planc_runtime.plan.expressions.compound_expr import items as items
 from planc_runtime.plan.expressions.compound_expr import matches as matches
@@ -167,6 +168,7 @@ from planc_runtime.plan.functions.builtin_functions import max_ as max_
 from planc_runtime.plan.functions.builtin_functions import memory as memory
 from planc_runtime.plan.functions.builtin_functions import metric as metric
 from planc_runtime.plan.functions.builtin_functions import min_ as min_
+from planc_runtime.plan.functions.builtin_functions import node_field as node_field
 from planc_runtime.plan.functions.builtin_functions import open_files as open_files
 from planc_runtime.plan.functions.builtin_functions import page_values as page_values
 from planc_runtime.plan.functions.builtin_functions import peers as peers

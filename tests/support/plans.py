@@ -65,6 +65,7 @@ _SAMPLES: dict[str, list[str]] = {
     "operand": ["5s", "limit", "2 * lib.limit - 1s", "max(a, b[0])", "(a or b)"],
     "_ROW": ["\n|"],
     "_RECORD": ["{"],
+    "UNION": ["|"],
 }
 
 _FIXED: dict[tuple[str, str, str], list[str]] = {
@@ -91,6 +92,7 @@ _FIXED: dict[tuple[str, str, str], list[str]] = {
     ("count_group", "arguments", ""): ["limit - 1", "2"],
     ("stop_policy", "NAME", "THEN"): ["SIGKILL"],
     ("restart_policy", "id", "RESTART"): list(RESTART_POLICIES),
+    ("_from_nodes", "run_setting", ""): ["clients 2", "rate 5/s", "mix read 100%"],
     ("dependency", "name", ""): list(START_CONDITIONS),
 }
 """The only allowed tokens, by rule, symbol and preceding word."""
@@ -124,7 +126,7 @@ _CLAUSES = {"route", "probe_port"}.union(*_CLAUSES_OF_ACTIONS.values())
 _BEFORE_BRACKETS = ("postfix", "name", "count_factor", "operation_name")
 
 _DEEPEST = 60
-"""The maximum nesting of rules. A parenthesized expression takes ten levels."""
+"""The maximum nesting of rules. A parenthesized expression takes thirteen levels."""
 
 
 class Grammar:
@@ -224,11 +226,12 @@ class _Sentence:
             symbols = options[:1]
         if "bare_tuple" in symbols:
             return f"let foo , bar = {self.rule('bare_tuple')}"
-        if name.startswith("___run_settings") and "mix_part" in symbols:
+        if name.startswith(("___run_settings", "___from_nodes")) and "mix_part" in symbols:
             symbols = [*symbols[:-1], "MIX", "mix_part"]  # A share cannot follow another setting.
         sentence = self.symbols(method, symbols)
-        # Before an operator of arithmetic, `any(...)` starts `any (N) * 2 of`.
-        return f"({sentence})" if method == "quantifier_call" else sentence
+        # Before an operator of arithmetic, `any(...)` starts `any (N) * 2 of`. In a table, `|`
+        # ends a cell.
+        return f"({sentence})" if method == "quantifier_call" or "UNION" in symbols else sentence
 
     def symbols(self, method: str, symbols: list[str]) -> str:
         parts = []

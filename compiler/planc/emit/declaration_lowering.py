@@ -371,8 +371,7 @@ class Declarations:
             args = [Argument(self.exprs.number(reply.status))]
         args += self.exprs.options(json=reply.json_body, text=reply.text)
         args += [keyword("headers", headers(self.exprs, reply.headers))] if reply.headers else []
-        args += self.numbers(after=reply.after)
-        args += [constant("times", reply.times)] if reply.times > 1 else []
+        args += self.numbers(after=reply.after, times=reply.times)
         chances = constants({"probability": reply.probability, "cut": reply.cut})
         return planc("reply", *args, *chances)
 

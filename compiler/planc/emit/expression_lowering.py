@@ -4,6 +4,7 @@ from functools import reduce
 
 from planc import model as m
 from planc.analysis.expressions.constant_folding import fold
+from planc.analysis.expressions.operator_type_rules import COMPARISONS, SET_OPERATORS
 from planc.emit.python_names import Names, part_key
 from planc.emit.python_tree import (
     Argument,
@@ -24,7 +25,7 @@ from planc.emit.python_tree import (
     positional,
 )
 from planc.emit.unit_literals import literal
-from planc.model.expressions import ON_CLUSTER
+from planc.model.expressions import AS_FIELD, ON_CLUSTER
 from planc_vocabulary.measures import MEASURES
 
 RENAMED = {
@@ -76,7 +77,6 @@ _FUNCTIONS = {
     "or_none": "or_none",
     "or_else": "or_else",
 }
-_MIRRORED = {"==": "==", "!=": "!=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
 
 class Expressions:
@@ -198,7 +198,7 @@ class Expressions:
     def member(self, value: m.Expression, field: str) -> Code:
         owner = self.operand(value)
         if value.type in ("nodes", "cluster") and field == "log":
-            return planc("log_of", owner)
+            return planc("node_field", owner, Constant(field))
         return Subscript(owner, Constant(field))
 
     def items(self, items: tuple[m.Expression, ...], wrapped: bool) -> Code:
@@ -263,6 +263,8 @@ class Expressions:
     def apply(self, apply: m.Apply) -> Code:
         if condition := apply.item_condition or apply.quantified:
             return planc("of_items", Constant(apply.function), self.lower(condition))
+        if apply.written == AS_FIELD:
+            return planc("node_field", self.lower(apply.arguments[0]), Constant(apply.function))
         if apply.written:
             return self.address(apply)
         arguments = [Argument(self.lower(argument)) for argument in apply.arguments]
@@ -292,9 +294,9 @@ class Expressions:
         if op == "negate":
             return Negative(self.operand(operands[0]))
         left, right = operands
-        if op in _MIRRORED and is_plain(left):
-            # A plain Python value on the left could evaluate the comparison immediately.
-            op, left, right = _MIRRORED[op], right, left
+        if op in SET_OPERATORS or (op in COMPARISONS and is_plain(left)):
+            # Python would swap the sides of `1 < x`, or compute the result immediately.
+            return planc("infix", self.lower(left), Constant(op), self.left(right))
         # Python would compute `3 * "x"` on import, where no limit applies.
         other = self.operand(right) if op == "*" and is_number(left) else self.lower(right)
         return Operation(op, self.left(left), other)

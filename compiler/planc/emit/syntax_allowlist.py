@@ -48,6 +48,7 @@ PLANC = frozenset(
         "items", "of_items", "collect", "collect_fields", "items_of", "where", "parts",
         "unpacked", "slice_", "method", "address",
         "starts_with", "ends_with", "power", "chain", "set_of", "merged", "formatted", "replaced",
+        "infix", "node_field",
         "joined", "leaving_out",
         "between", "node", "any_of", "each", "all_of", "zone", "others", "group", "links_of",
         "links_to", "links_between", "heal", "fault", "sequence", "together", "pick", "weight",

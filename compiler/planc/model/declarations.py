@@ -5,6 +5,7 @@ A declaration is identified by its `key`, "path#name", where the path is that of
 All numbers are in SI units.
 """
 
+from collections.abc import Sequence
 from typing import Literal
 
 from planc.model.base import Item, walk
@@ -18,7 +19,7 @@ from planc.model.calls import (
     StepRequest,
 )
 from planc.model.compose import Compose
-from planc.model.expressions import Constant, Expression, Reference
+from planc.model.expressions import Apply, Constant, Expression, ListOf, NodeReference, Reference
 from planc.model.statements import Eventually, Expect, Flow, Place, Statement, Stays
 from planc.model.targets import Pods, Release
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names, parse_meaning
@@ -435,8 +436,32 @@ class Workload(Declaration):
 
     def default_clients(self, cluster: Declaration | None) -> int:
         """Return its clients without a `clients` line, on a system that planc starts."""
-        nodes = len(cluster.node_names) if isinstance(cluster, Cluster) else 1
-        return default_clients(nodes, is_counted=self.operations is not None)
+        names = cluster.node_names if isinstance(cluster, Cluster) else ()
+        count = len(names) if self.nodes is None else _most_nodes(self.nodes, names)
+        return default_clients(max(count, 1), is_counted=self.operations is not None)
+
+
+def _most_nodes(nodes: Expression, names: Sequence[str]) -> int:
+    """Return the size of a set of a cluster's nodes, or a bound if only a run knows it."""
+    match nodes:
+        case NodeReference() | Apply(function="leader" | "first" | "last"):
+            return 1
+        case Apply(function="any_of", arguments=(Constant(type="number", value=int(count)), _)):
+            return count
+        case Apply(function="group" | "joined", arguments=parts):
+            others = (each for each in parts if not isinstance(each, NodeReference))
+            count = len(_named_nodes(nodes)) + sum(_most_nodes(each, names) for each in others)
+            return min(count, len(names))
+        case Apply(function="leaving_out", arguments=(removed, Reference(means="cluster"))):
+            return len({*names} - _named_nodes(removed))
+    return len(names)
+
+
+def _named_nodes(nodes: Expression) -> set[str]:
+    match nodes:
+        case Apply(function="group" | "joined", arguments=parts) | ListOf(items=parts):
+            return {each.name for each in parts if isinstance(each, NodeReference)}
+    return {nodes.name} if isinstance(nodes, NodeReference) else set()
 
 
 class Suite(Declaration):
@@ -480,7 +505,8 @@ class MockReply(Item):
     after: Expression | None = None
     cut: float | None = None
     """The share of the body that is sent before the connection is closed."""
-    times: int = 1
+    times: Expression | None = None
+    """The number of requests that get it, if that is not one."""
 
 
 class MockRoute(Item):

@@ -29,6 +29,7 @@ ReferenceKind = Literal[
 ]
 """The kind of thing that a name refers to."""
 ON_CLUSTER, ON_NODES = "on a cluster", "on nodes"
+AS_FIELD = "as a field"
 ITEM_FUNCTIONS = ("all", "any", "count")
 """The functions that accept a condition on each item of a list."""
 
@@ -106,7 +107,9 @@ class Apply(TypedExpression):
     arguments: tuple[Expression, ...] = ()
     by: str | None = None
     written: str = ""
-    """`ON_CLUSTER` or `ON_NODES` for the `url` made of the `on` of a request with a path."""
+    """`ON_CLUSTER` or `ON_NODES` for the `url` made of the `on` of a request with a path, and
+    `AS_FIELD` for `n1.memory`.
+    """
 
     @property
     def item_condition(self) -> Operator | None:

@@ -13,7 +13,7 @@ from planc.source.file import SourceFile
 from planc.syntax.nodes import Comment
 from planc.syntax.parser_cache import Row, load_parser
 from planc.syntax.string_scanner import scan_string
-from planc_grammar.terminal_sets import REQUIREMENT_ID
+from planc_grammar.terminal_sets import REQUIREMENT_ID, kinds
 from planc_vocabulary.measures import WORD_MEASURES
 
 END = "$END"
@@ -52,6 +52,8 @@ _DEADLINE_FOLLOWS = re.compile(r"[ \t]*(?!(?:within|and|or|in|contains|matches)\
 """What distinguishes `wait until within 5s X` from a condition on a variable named `within`."""
 _NAME_FOLLOWS = re.compile(r"[ \t]+\w")
 """What distinguishes `set total = 1` and `-> to provider` from the names `set` and `to`."""
+_PATTERN_FOLLOWS = re.compile(r"[ \t]+\([\w, \t()]*=(?!=)")
+"""What distinguishes `set (a, b), c = ...` from a call of `set`."""
 _OPERAND_FOLLOWS = re.compile(r'[ \t]*["\w{]')
 """What distinguishes a part or a clean-up from the use of `steps` named `steps` or `after`."""
 _MARK_FOLLOWS = re.compile(r'[ \t]*"|[ \t]+(?!(?:and|or|in|contains|matches)(?![\w-]))\w')
@@ -62,7 +64,12 @@ _VALUE_FOLLOWS = re.compile(r"[ \t]*=(?!=)")
 """What distinguishes the name of an argument, as in `f(all = true)`, from a keyword."""
 _COLON_FOLLOWS = re.compile(r"[ \t]*:")
 """What distinguishes the name of a field, as in `{ not: 1 }`, from a keyword."""
-_SETTINGS_OF_RUN = frozenset({"MIX", "CLIENTS"})
+SETTINGS_OF_RUN = kinds(
+    "CLIENT CLIENTS COMMAND ENV KEYS MIX NODES OPERATIONS PROCESSES RATE STEPS SUBSCRIBERS THINK "
+    "TIMEOUT VALUES"
+)
+_SETTING_FOLLOWS = re.compile(r'[ \t]+(?!(?:for|at|until|xfail)\b)[\w"(\[]')
+"""What distinguishes the setting in `nodes n1, clients 2` from a cluster named `clients`."""
 _SHARE_FOLLOWS = re.compile(r"[ \t]+[\d.]+%")
 """What distinguishes the operation `keys` in `mix read 50%, keys 50%` from the setting."""
 _SELECTION_FOLLOWS = re.compile(r"[ \t]+(?!(?:for|if|in|and|or|not|else)\b)\w")
@@ -87,6 +94,7 @@ _LINE_BREAK = re.compile(r"\s*")
 
 _CONTINUES = frozenset(
     {"COMMA", "SEMICOLON", "LBRACE", "AND", "OR", "PLUS", "MINUS", "STAR", "SLASH", "BAR", "THEN"}
+    | {"UNION", "CARET", "AMPERSAND"}
 )
 """Tokens after which a statement continues on the next line. A `|` that ends a table row does
 not.
@@ -256,8 +264,11 @@ class Lexer:
         if is_in_record and self.kind in ("_RECORD", "COMMA"):
             if _COLON_FOLLOWS.match(self.text, end):
                 return True
-        elif self.kind == "COMMA" and row.keys() >= _SETTINGS_OF_RUN:
-            return bool(_SHARE_FOLLOWS.match(self.text, end))
+        elif self.kind == "COMMA" and "MIX" in row and "CLIENTS" in row:
+            if "NUMBER" not in row:
+                return bool(_SHARE_FOLLOWS.match(self.text, end))
+            if kind in SETTINGS_OF_RUN:
+                return not _SETTING_FOLLOWS.match(self.text, end)
         if self.kind in ("LPAR", "COMMA") and _VALUE_FOLLOWS.match(self.text, end):
             return bool(self.brackets) and self.brackets[-1][0] == "LPAR"
         if kind in ("EACH", "ZONE") and {"EACH", "ZONE"} <= row.keys():
@@ -274,6 +285,8 @@ class Lexer:
             return bool(_VALUE_CONTINUES.match(self.text, end))
         if kind in ("TAGS", "XFAIL") and self.kind == "BAR":
             return not _MARK_FOLLOWS.match(self.text, end)
+        if kind == "SET" and _PATTERN_FOLLOWS.match(self.text, end):
+            return False
         if kind == "SET" or (kind == "TO" and self.text[self.start : self.end] == "->"):
             return not _NAME_FOLLOWS.match(self.text, end)
         return kind == "UNTIL" and self.kind == "REPEAT" and bool(_COUNT_ENDS.match(self.text, end))
@@ -295,8 +308,10 @@ class Lexer:
         kind = LITERALS[symbol]
         if kind == "LBRACE" and kind not in row:
             kind = "_RECORD"
-        elif kind in ("FLOOR", "MODULO", "POWER") and kind not in row:
+        elif kind in ("FLOOR", "MODULO", "POWER", "CARET", "AMPERSAND") and kind not in row:
             kind = BAD
+        elif kind == "BAR" and "UNION" in row and not self.accepts(kind) and self.accepts("UNION"):
+            kind = "UNION"
         if kind in ("LBRACE", "_RECORD", "LPAR", "LSQB"):
             self.brackets.append((kind, start))
             if len(self.brackets) > _MAX_DEPTH:

@@ -35,7 +35,8 @@ class Formatted(Node):
     """`value:03` inside a string."""
 
     value: Expr
-    specification: str
+    specification: Text
+    """It can insert values, as in `value:{width}.{digits}f`."""
 
 
 class PeersText(Node):

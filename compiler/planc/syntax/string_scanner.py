@@ -9,7 +9,12 @@ from dataclasses import dataclass, field
 
 _SIMPLE = re.compile(r'"(?!"")[^"\\{}\n]*"(?!")|""(?!")')
 _SPECIAL = re.compile(r'\\|\{\{|\}\}|[{}"\n]')
-_FORMAT = r"""(?:[^][(){}"'\n]?[<>=^])?[-+]?z?#?\d*[,_]?(?:\.\d+)?[bcdeEfFgGosxX%]?"""
+_NESTED = r"""\{(?:[^][{}"':,\n]|\[[^][{}"\n]*\]|\([^(){}"\n]*\))+\}"""
+"""A value that is inserted as a width or a precision. A record has a colon, and does not match."""
+_FORMAT = (
+    r"""(?:[^][(){}"'\n]?[<>=^])?[-+]?z?#?"""
+    rf"(?:0?{_NESTED}|\d*)[,_]?(?:\.(?:{_NESTED}|\d+))?[bcdeEfFgGosxX%]?"
+)
 FORMAT = re.compile(rf":({_FORMAT})(?<!:)\Z")
 """Python's format specification at the end of an interpolation. A space cannot be its sign."""
 DATA = re.compile(

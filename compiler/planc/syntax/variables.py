@@ -23,7 +23,7 @@ def defined_names(statement: object) -> set[str]:
 def updated_names(root: object) -> set[str]:
     """Return the outer variables that a statement, or a tuple of them, changes with `set`."""
     if isinstance(root, n.Assign):
-        return {root.name.id}
+        return {each.id for each in bound_names(root.name)}
     parts = tuple(fields(root).values()) if isinstance(root, n.Node) else root
     found, own = set[str](), set[str]()
     if type(parts) is tuple:

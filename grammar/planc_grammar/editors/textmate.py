@@ -144,7 +144,7 @@ def _value() -> Iterable[dict[str, Any]]:
     yield _simple("variable.other.property", r"(?<=\.)[A-Za-z_]\w*")
     yield _simple("variable.other", r"[A-Za-z_]\w*")
     yield _simple("keyword.operator.comparison", r"==|!=|<=|>=|<|>")
-    yield _simple("keyword.operator", r"->|\.\.|\+/-|[-+*/%=|]")
+    yield _simple("keyword.operator", r"->|\.\.|\+/-|[-+*/%=|^&]")
     yield _simple("punctuation.separator", r"[,;:.]")
 
 

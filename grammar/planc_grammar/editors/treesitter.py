@@ -42,6 +42,7 @@ _TERMINALS = {
     "_NL": "$._newline",
     "_ROW": "$._row",
     "_RECORD": "'{'",
+    "UNION": "'|'",
 }
 _HANDWRITTEN = frozenset({"name", "id", "number", "quantity", "text", "interpolation"})
 """Single-token rules and string content, which `_TAIL` defines by hand."""
@@ -82,9 +83,11 @@ module.exports = grammar({
   conflicts: $ => [
     [$.exec_call, $.soft_name],
     [$.keys],
+    [$._rate_load_setting, $.soft_name],
     [$.python_call, $.soft_name],
     [$.client_token, $.soft_name],
-    [$._range, $._binary_sum],
+    [$._intersection, $._binary_sum],
+    [$._binary_intersection, $._binary_sum],
     [$._signed, $._function_call_postfix],
     [$._signed, $._index_postfix, $.slice],
     [$.expect_reached, $.soft_name],
@@ -146,7 +149,7 @@ _TAIL = """
 
     interpolation: $ => seq(token.immediate('{'), choice(%s), optional($.format), '}'),
 
-    format: $ => seq(':', token.immediate(/[^{}"\\n]+/)),
+    format: $ => seq(':', repeat1(choice(token.immediate(/[^{}"\\n]+/), $.interpolation))),
 
     comment: $ => /#[^\\n]*/,
   },
@@ -306,6 +309,8 @@ def _definition(name: str, body: str) -> str:
     """
     if name == "measure":
         body = f"prec.dynamic(1, seq({body}, $._measure_end))"
+    elif name == "_range":
+        body = body.replace("$._union", "prec(1, $._union)", 1)  # In a table, `|` ends the cell.
     elif name == "client_token":
         body = f"prec.dynamic(1, {body})"  # Otherwise `call` is read as the name of a user.
     elif name in ("python_call", "zone_of"):
@@ -351,7 +356,7 @@ _QUERIES = """
 [(true) (false) (none) (others)] @constant.builtin
 (comparison) @operator
 (affix) @keyword.operator
-["=" "->" "+" "-" "*" "/" "//" "%" "**" ".." "+/-" "|"] @operator
+["=" "->" "+" "-" "*" "/" "//" "%" "**" ".." "+/-" "|" "^" "&"] @operator
 ["," ";" ":" "."] @punctuation.delimiter
 ["(" ")" "[" "]" "{" "}"] @punctuation.bracket
 [(id) (requirement_id)] @constant

@@ -20,7 +20,7 @@
 [(true) (false) (none) (others)] @constant.builtin
 (comparison) @operator
 (affix) @keyword.operator
-["=" "->" "+" "-" "*" "/" "//" "%" "**" ".." "+/-" "|"] @operator
+["=" "->" "+" "-" "*" "/" "//" "%" "**" ".." "+/-" "|" "^" "&"] @operator
 ["," ";" ":" "."] @punctuation.delimiter
 ["(" ")" "[" "]" "{" "}"] @punctuation.bracket
 [(id) (requirement_id)] @constant

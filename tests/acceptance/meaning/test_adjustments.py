@@ -38,8 +38,13 @@ scenario "{amount} additions" for amount in [2, 3] {
     operations amount
     nodes      n1
   }
-  mock echo { GET "/" -> 200 json { amount: amount } }
+  mock echo {
+    GET "/" -> 200 json { amount: amount }
+    GET "/late" -> 503 (amount - 1) times then 200
+  }
   load
+  repeat amount - 1 times { expect http GET "{echo.url}/late" has code == 503 }
+  expect http GET "{echo.url}/late" has code == 200
   expect n1.status.count == amount * amount
   expect http GET "{echo.url}/" has json.amount == amount
 }

@@ -23,8 +23,10 @@ OPERANDS = (
 COMPARISONS = ("A == B", "A != B", "A < B", "A <= B", "A in B")
 LOGIC = ("A and B", "A or B")
 WITH_CONDITION = ("(A if B else 1)", "[x for x in [A] if B]", "not B")
-TEXTS = ("str(A)", '"{A}"', '"{A:>5}"', '"{A:03}"', '"{A:.2f}"', '"{A:,}"')
+TEXTS = ("str(A)", '"{A}"', '"{A:>5}"', '"{A:03}"', '"{A:.2f}"', '"{A:,}"', '"{A:>{three}}"')
 OTHERS = ("A + B", "A - B", "A * B", "max(A, B)", "{ **A, **B }", "len(A)", "sorted(A)", "bool(A)")
+OF_SETS = ("A | B", "A & B", "A ^ B")
+FORMS = (*COMPARISONS, *LOGIC, *WITH_CONDITION, *TEXTS, *OTHERS, *OF_SETS)
 VIEW = type({}.keys())
 
 
@@ -58,6 +60,7 @@ def explaining_rows(form: str, a: object, b: object) -> list[str]:
         "[Unlike types": form in COMPARISONS and len(compared) > 1,
         "[A condition": (form in WITH_CONDITION and not isinstance(b, bool | None))
         or (form in OTHERS and bool in types),
+        "`\\|`, `&`": form in OF_SETS and types <= {int, bool},
         "[Decimals": form in OTHERS and float in map(type, used),
     }
     return [row for row, holds in applies.items() if holds]
@@ -66,7 +69,7 @@ def explaining_rows(form: str, a: object, b: object) -> list[str]:
 def test_the_rows_are_those_of_the_manual() -> None:
     page = (ROOT / "docs/reference/expressions.md").read_text("utf-8")
     table = page.partition("## Differences from Python")[2].partition("\n#")[0]
-    cells = product((*COMPARISONS, *LOGIC, *WITH_CONDITION, *TEXTS, *OTHERS), OPERANDS, OPERANDS)
+    cells = product(FORMS, OPERANDS, OPERANDS)
 
     rows = {*explaining_rows(f, python_value(a), python_value(b)) for f, a, b in cells}
 
@@ -77,9 +80,8 @@ def test_the_rows_are_those_of_the_manual() -> None:
     "seed", [0, *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(1, 9))]
 )
 def test_a_row_explains_each_difference(project, seed: int) -> None:
-    forms = (*COMPARISONS, *LOGIC, *WITH_CONDITION, *TEXTS, *OTHERS)
     rows = {}
-    for form, a, b in Random(seed).sample([*product(forms, OPERANDS, OPERANDS)], 700):
+    for form, a, b in Random(seed).sample([*product(FORMS, OPERANDS, OPERANDS)], 700):
         text = re.sub("[AB]", lambda found, a=a, b=b: a if found[0] == "A" else b, form)
         if (value := python_value(text)) is not RAISES:
             same = f"[{text}] == [{written(value)}]"

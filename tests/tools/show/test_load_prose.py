@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
+from planc_vocabulary.scenario_runs import default_clients
 
 PLAN = """plan "Loads"
 service idle {
@@ -71,3 +72,19 @@ def test_the_timeline_shows_the_ramp_of_a_run_as_it_is_written(
     assert main(["show", str(plan)]) == 0
 
     assert "load at 10/s to 30/s over 2s" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("nodes", "count"),
+    [("", 9), ("nodes n1", 1), ("nodes n1, n2, n1", 2), ("nodes one - [n1, n2]", 7)],
+)
+def test_the_default_clients_follow_the_nodes(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], nodes: str, count: int
+) -> None:
+    plan = tmp_path / "a.plan"
+    plan.write_text(PLAN.replace("nodes 1 of", "nodes 9 of") % (nodes, "run load for 5s"))
+
+    assert main(["explain", str(plan)]) == 0
+
+    wanted = f"`load` runs {default_clients(count, is_counted=False)} client"
+    assert wanted in " ".join(capsys.readouterr().out.split())

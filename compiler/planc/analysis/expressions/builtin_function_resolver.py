@@ -7,6 +7,7 @@ from planc.analysis.expressions.name_resolution import report_operation
 from planc.analysis.expressions.node_types import NODE_TYPES, aggregated, is_per_node, observed_type
 from planc.analysis.expressions.operator_type_rules import (
     ARITHMETIC,
+    SET_OPERATORS,
     check_pattern,
     condition,
     is_default,
@@ -400,7 +401,7 @@ def _is_condition(node: n.Expr) -> bool:
         case n.Binary(op="or"):
             return not is_default(node.right)
         case n.Binary(op=op) | n.Unary(op=op):
-            return op not in ARITHMETIC
+            return op not in (*ARITHMETIC, *SET_OPERATORS)
         case n.Chain():
             return True
     return False

@@ -191,11 +191,14 @@ class ExpressionResolver(ResolverBase):
     def formatted(self, node: n.Formatted, scope: Scope) -> m.Expression:
         value = self.analyse(node.value, scope)
         samples = {"text": ("",), "any": ("", 0, 0.0), **dict.fromkeys(COMPUTABLE, (0, 0.0))}
-        if not any(_accepts(each, node.specification) for each in samples.get(value.type, ())):
-            message = f"`:{node.specification}` cannot format {describe_type(value.type)}"
+        pieces = node.specification.parts
+        example = "".join(each if isinstance(each, str) else "1" for each in pieces)
+        if not any(_accepts(each, example) for each in samples.get(value.type, ())):
+            subject = f"`:{example}`" if pieces == (example,) else "this specification"
+            message = f"{subject} cannot format {describe_type(value.type)}"
             help = "write Python's format of a number or a string, as in `{i:03}` or `{name:>8}`"
             self.problems.report("wrong-type", node.span, message, help=help)
-        specification = m.Constant(span=node.span, type="text", value=node.specification)
+        specification = self.template(node.specification, scope)
         return m.Apply(
             span=node.span, type="text", function="formatted", arguments=(value, specification)
         )

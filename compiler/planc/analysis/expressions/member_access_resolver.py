@@ -10,6 +10,7 @@ from planc.analysis.expressions.node_types import NODE_TYPES, is_per_node, obser
 from planc.analysis.expressions.resolver_base import ResolverBase
 from planc.analysis.expressions.type_compatibility import describe_type
 from planc.analysis.names.scope import Scope
+from planc.model.expressions import AS_FIELD
 from planc.syntax import nodes as n
 from planc.syntax.traversal import written_name
 from planc.vocabulary import FUNCTIONS
@@ -137,7 +138,7 @@ def _resolve_node_member(
     if name in (*FETCHED_FIELDS, "url", "endpoint"):
         of_one = FUNCTIONS[name].returns
         kind = observed_type(names, owner, of_one) if is_per_node(name) else of_one
-        return m.Apply(span=span, type=kind, function=name, arguments=(owner,))
+        return m.Apply(span=span, type=kind, function=name, arguments=(owner,), written=AS_FIELD)
     if cluster and name not in NODE_FIELDS:
         _report_unknown_node(resolver, node, cluster)
     elif owner.type == "nodes":

@@ -5,7 +5,12 @@ from functools import reduce
 
 from planc import model as m
 from planc.analysis.expressions import constant_folding
-from planc.analysis.expressions.node_types import PER_NODE_HELP, combined, is_list_of_observations
+from planc.analysis.expressions.node_types import (
+    NODE_TYPES,
+    PER_NODE_HELP,
+    combined,
+    is_list_of_observations,
+)
 from planc.analysis.expressions.resolver_base import ResolverBase
 from planc.analysis.expressions.type_compatibility import (
     COMPUTABLE,
@@ -23,6 +28,7 @@ lazy from planc.analysis.expressions.comparison_type_checks import comparable
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 ARITHMETIC = ("+", "-", "*", "/", "//", "%", "**")
+SET_OPERATORS = ("|", "&", "^")
 AFFIXES = ("starts with", "ends with")
 _MAX_FOLDED_LENGTH = 4096
 """Longer strings are joined at run time, so that repeated doubling cannot exhaust the compiler."""
@@ -159,17 +165,41 @@ def _applied(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression, scope: Scope
 ) -> m.Expression:
     op = node.op
-    if op in ARITHMETIC:
-        return _arithmetic(resolver, node, left, right)
+    if op in SET_OPERATORS:
+        return _of_sets(resolver, node, left, right)
     if op in AFFIXES:
         return _affix(resolver, node, left, right)
     for numbers, other in ((left, right), (right, left)):
         is_list = numbers.type == "number" and resolver.names.is_range(numbers, scope)
-        if op in ("==", "!=") and is_list and other.type == "list":
-            return m.Operator(span=node.span, type="bool", op=op, operands=(left, right))
+        if op in ("==", "!=", "+") and is_list and other.type == "list":
+            kind = "list" if op == "+" else "bool"
+            return m.Operator(span=node.span, type=kind, op=op, operands=(left, right))
+    if op in ARITHMETIC:
+        return _arithmetic(resolver, node, left, right)
     if op != "matches" and not comparable(resolver, node, left, right, scope):
         return resolver.placeholder(node.span)
     return (_comparison if op in COMPARISONS else _search)(resolver, node, left, right)
+
+
+def _of_sets(
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
+) -> m.Expression:
+    """Resolve `|`, `&` or `^`. On numbers, `a == 1 | b == 2` would quietly compare `1 | b`."""
+    types = {left.type, right.type} - {"any"}
+    if types and types <= {*NODE_TYPES}:
+        kind = "nodes"
+    elif types <= {"list"} or (types == {"record"} and node.op == "|"):
+        kind = "record" if left.type == right.type == "record" else "any"
+    else:
+        word = {"|": "or", "&": "and", "^": "!="}[node.op]
+        resolver.problems.report(
+            "wrong-operand",
+            node.span,
+            f"`{node.op}` combines sets, not {' and '.join(map(describe_type, sorted(types)))}",
+            help=f"write `{word}` between conditions, and `//` and `%` for the bits of a number",
+        )
+        return resolver.placeholder(node.span)
+    return m.Operator(span=node.span, type=kind, op=node.op, operands=(left, right))
 
 
 def _affix(

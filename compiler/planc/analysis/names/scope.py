@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Literal
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
+from planc.syntax.variables import bound_names
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc import model as m
@@ -113,7 +114,7 @@ class Scope:
         """Return the names after `set` in this block and in its inner blocks."""
         if self._updated is None:
             updates = (each for each in walk(self.statements) if isinstance(each, n.Assign))
-            self._updated = {each.name.id for each in updates}
+            self._updated = {name.id for each in updates for name in bound_names(each.name)}
         return self._updated
 
     def find(self, name: str) -> Local | None:

@@ -88,6 +88,9 @@ def unlike_kinds(span: Span, left: Kind, right: Kind) -> Iterator[Problem]:
     if Kind.RANGE in kinds and left is not right:
         message = "a range cannot be compared with a single value"
         help = "write `x in 1..5` or `not (x in 1..5)`, or compare with each end"
+    elif kinds == {Kind.QUANTITY, Kind.TEXT}:
+        message = f"{left.value} cannot be compared with {right.value}"
+        help = 'write a quantity without quotes; a mark belongs in a window, as in `after "NAME"`'
     elif sum(not kinds.isdisjoint(family) for family in _FAMILIES) > 1:
         message = f"{left.value} cannot be compared with {right.value}"
         help = PER_NODE_HELP if kinds & {*_OF_NODES} else "convert one side, as with `int(x)`"

@@ -6,6 +6,7 @@ from itertools import pairwise
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.calls.http_methods import is_http_method
+from planc.analysis.expressions.constant_folding import number_of
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.names.hidden_field_checks import FieldScope
 from planc.analysis.names.scope import Local, Scope
@@ -210,7 +211,7 @@ def _reply(resolver: ExpressionResolver, reply: n.MockReply, scope: Scope) -> m.
         if after
         else None,
         cut=resolver.number(cut, scope, "percent", "the share of the body") if cut else None,
-        times=_times(resolver, reply.times, scope) if reply.times else 1,
+        times=_times(resolver, reply.times, scope) if reply.times else None,
     )
 
 
@@ -224,9 +225,10 @@ def _status(
     return resolver.amount(node, scope, "number", "a status", least=100, most=599)
 
 
-def _times(resolver: ExpressionResolver, node: n.Expr, scope: Scope) -> int:
-    times = resolver.number(node, scope, "number", "the number of responses", least=1) or 1
-    if times != int(times):
+def _times(resolver: ExpressionResolver, node: n.Expr, scope: Scope) -> m.Expression | None:
+    times = resolver.amount(node, scope, "number", "the number of responses", least=1)
+    count = number_of(times)
+    if count is not None and count % 1:
         message = "`times` counts responses, so it needs a whole number"
         resolver.problems.report("bad-sequence", node.span, message, help="write 1, 2, 3, ...")
-    return int(times)
+    return None if count == 1 else times

@@ -3,14 +3,44 @@
 from planc import model as m
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
-from planc.analysis.names.scope import Scope
+from planc.analysis.names.scope import Local, Scope
 from planc.analysis.names.symbol_tables import Symbol
 from planc.analysis.workloads.adjustment_merging import merged, setting_of
 from planc.analysis.workloads.workload_resolver import workload
 from planc.model.base import Part
 from planc.model.rewriting import rewritten
 from planc.syntax import nodes as n
-from planc.syntax.traversal import written_name
+from planc.syntax.traversal import substitute, walk, with_fields, written_name
+from planc_vocabulary.measures import WORD_MEASURES
+
+
+def with_measures_named(
+    resolver: ExpressionResolver, run: n.Run, scope: Scope
+) -> tuple[n.Run, tuple[m.Bind, ...]]:
+    """Put a variable of `scope` in the place of each setting that only a statement can evaluate.
+
+    Return the `run`, and the `let`s that must come before it.
+    """
+    lets: list[m.Bind] = []
+
+    def needs_statement(part: n.Node) -> bool:
+        if isinstance(part, n.Name):
+            return part.id in WORD_MEASURES and not scope.declares(part.id)
+        return isinstance(part, n.Measure | n.PythonCall)
+
+    def named(part: n.Node) -> n.Node | None:
+        if not isinstance(part, n.Expr) or isinstance(part, n.Range):
+            return None
+        if not any(map(needs_statement, walk(part))):
+            return None
+        name, value = f"setting {len(lets) + 1}", resolver.analyse(part, scope)
+        scope.names[name] = Local("variable", value.type, part.span)
+        lets.append(m.Bind(span=run.span, name=name, value=value))
+        return n.Name(part.span, name)
+
+    # A `mix` has constants, and its operations may have the names of measures.
+    settings = tuple(e if isinstance(e, n.Mix) else substitute(e, named) for e in run.settings)
+    return with_fields(run, settings=settings), tuple(lets)
 
 
 def adjusted_by_run(

@@ -21,7 +21,7 @@ from planc.analysis.statements.statement_placement_rules import (
     misplaced_use,
     timeline_context,
 )
-from planc.analysis.statements.variable_resolver import VariableResolver
+from planc.analysis.statements.variable_resolver import VariableResolver, spelled_out
 from planc.syntax import nodes as n
 from planc.syntax.fault_patterns import as_repetition
 from planc.syntax.traversal import walk
@@ -35,7 +35,7 @@ lazy from planc.analysis.expressions.loop_resolver import (
     loop_values,
 )
 lazy from planc.analysis.statements.overlap_resolver import explore_together
-lazy from planc.analysis.statements.run_settings import adjusted_by_run
+lazy from planc.analysis.statements.run_settings import adjusted_by_run, with_measures_named
 lazy from planc.analysis.workloads.generator_source_resolver import resolve_value_source
 lazy from planc.syntax.fault_loops import is_fault_loop, passes
 
@@ -66,8 +66,16 @@ class StatementResolver:
             return self.fault_loop(node, scope, context)
         if isinstance(node, n.Fault) and node.every and not self.faults.takes_turns(node, scope):
             node = self.repeated(node, node.every, context)
+        if isinstance(node, n.Assign) and (lines := spelled_out(node, scope)):
+            inner = scope.inner()
+            body = tuple(filter(None, [self.statement(each, inner, context) for each in lines]))
+            return _in_order(node, body) if scope.is_together else body
+        measured: Body = ()
+        if isinstance(node, n.Run) and node.settings:
+            scope = scope.inner()
+            node, measured = with_measures_named(self.resolver, node, scope)
         found = self.statement(node, scope, context)
-        return () if found is None else (found,)
+        return () if found is None else (*measured, found)
 
     def repeated(self, node: n.Fault, period: n.Expr, context: StatementContext) -> n.Node:
         """Return the loop that `every` means after a fault whose nodes do not take turns."""
@@ -95,8 +103,7 @@ class StatementResolver:
         if context == SCENARIO:
             return body
         # The statements of a timeline and of `together` would start at once.
-        once = m.Constant(span=node.span, type="number", value=1)
-        return (m.RepeatTimes(span=node.span, times=once, body=body),)
+        return _in_order(node, body)
 
     def statement(
         self, node: n.Node, scope: Scope, context: StatementContext
@@ -495,3 +502,9 @@ def _unwatchable(condition: m.Expectation) -> str:
     if isinstance(condition, m.ExpectCondition) and condition.window is not None:
         return "`abort when` watches the present, so only a measure in it takes a window"
     return ""
+
+
+def _in_order(line: n.Node, body: Body) -> Body:
+    """Return one statement that runs several, one after another."""
+    once = m.Constant(span=line.span, type="number", value=1)
+    return (m.RepeatTimes(span=line.span, times=once, body=body),)

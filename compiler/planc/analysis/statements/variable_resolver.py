@@ -99,13 +99,9 @@ class VariableResolver:
 
     def _replacing(
         self, bind: m.Bind, variable: n.Name, keys: list[m.Expression], scope: Scope
-    ) -> m.Bind | None:
+    ) -> m.Bind:
         """Make a `set` give the whole variable a copy with one place replaced."""
-        if bind.value is None:
-            message = "a request can give its result only to a whole variable"
-            help = "name the result with `let` first, and then `set` this to that name"
-            self.problems.report("not-a-variable", bind.span, message, help=help)
-            return None
+        assert bind.value is not None, "`spelled_out` names the result of a request first"
         arguments = (self.resolver.analyse(variable, scope), *keys, bind.value)
         copy = m.Apply(span=bind.span, type="any", function="replaced", arguments=arguments)
         return bind.changed(name=variable.id, value=copy)
@@ -154,6 +150,32 @@ class VariableResolver:
             first=_definition(name, scope),
             fix=(Edit(keyword, "set"),),
         )
+
+
+def spelled_out(node: n.Assign, scope: Scope) -> list[n.Let | n.Assign]:
+    """Return a `let` and the plain `set`s for which a `set` stands, or nothing if it is plain.
+
+    No plan can write the names of that `let`.
+    """
+    name, span = node.name, node.span
+    if isinstance(name, n.Unpacking):
+        targets = sorted(bound_names(name), key=lambda each: each.span.start)
+        updates = (n.Assign(span, e, _new_value(e)) for e in targets if e.id != _IGNORED)
+        return [n.Let(span, _new_value(name), node.value, node.poll), *updates]
+    is_part = node.path or ((local := scope.find(name.id)) and local.part_of)
+    if not (is_part and isinstance(node.value, _CALLS)):
+        return []
+    result = n.Name(name.span, "the result")
+    return [
+        n.Let(span, result, node.value, node.poll),
+        n.Assign(span, name, result, None, node.path),
+    ]
+
+
+def _new_value(name: n.Name) -> n.Name:
+    if isinstance(name, n.Unpacking):
+        return n.Unpacking(name.span, f"({name.id})", tuple(map(_new_value, name.parts)))
+    return name if name.id == _IGNORED else n.Name(name.span, f"the new {name.id}")
 
 
 def _definition(name: str, scope: Scope) -> Span | None:

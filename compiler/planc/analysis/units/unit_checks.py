@@ -11,7 +11,7 @@ from functools import partial
 from planc import model as m
 from planc.analysis.calls.request_targets import TO_EACH_NODE
 from planc.analysis.diagnostic_sink import DiagnosticSink
-from planc.analysis.expressions.operator_type_rules import ARITHMETIC, COMPARISONS
+from planc.analysis.expressions.operator_type_rules import ARITHMETIC, COMPARISONS, SET_OPERATORS
 from planc.analysis.expressions.type_compatibility import QUANTITIES, describe_type, unit_advice
 from planc.analysis.preflight.value_kinds import item_name
 from planc.analysis.units import unit_rules as rules
@@ -341,7 +341,7 @@ class _Traversal:
 
     def _of_operator(self, operator: m.Operator, operands: tuple[Amounts, ...]) -> Amounts:
         op, span = operator.op, operator.span
-        if op in ("negate", "or_none", "or_else"):
+        if op in ("negate", "or_none", "or_else", *SET_OPERATORS):
             return joined(operands)
         if op in ARITHMETIC:
             left, right = operands

@@ -32,9 +32,13 @@ _ITEM_LISTS = ("body", "loops")
 _ESCAPES = {"\\": "\\\\", '"': '\\"', "{": "{{", "}": "}}", "\n": "\\n", "\t": "\\t"}
 _FOREIGN_IN_PATH = re.compile(r"[$#<]|\{\{|(?<=[/=]):|%(?=[sd]|$)|(?<=^/)/")
 """The parser takes `$top` or `/:id` for another tool's parameter, and `//a` for a host."""
-_IF, _OR, _AND, _NOT, _COMPARISON, _RANGE, _SUM, _PRODUCT, _SIGN, _POWER, _TARGET, _ATOM = range(12)
+(
+    _IF, _OR, _AND, _NOT, _COMPARISON, _RANGE, _UNION, _EXCLUSION, _INTERSECTION, _SUM, _PRODUCT,
+    _SIGN, _POWER, _TARGET, _ATOM,
+) = range(15)  # fmt: skip
 """The precedences of the grammar's expressions, from the loosest."""
 _BINARY = {"or": _OR, "and": _AND, "+": _SUM, "-": _SUM, "**": _POWER}
+_BINARY |= {"|": _UNION, "^": _EXCLUSION, "&": _INTERSECTION}
 _BINARY |= dict.fromkeys(("*", "/", "//", "%"), _PRODUCT)
 
 
@@ -128,7 +132,10 @@ class SyntaxPrinter:
                 inside = ", ".join(f"{self._key(key)}: {text(each)}" for key, each in pairs)
                 return f"{{ {inside} }}" if pairs else "{}"
             case n.Formatted(value=inserted, specification=specification):
-                return f"{text(inserted)}:{specification}"
+                pieces = (
+                    e if isinstance(e, str) else f"{{{text(e)}}}" for e in specification.parts
+                )
+                return f"{text(inserted)}:{''.join(pieces)}"
             case n.Attribute(name=member):
                 return f"{operand('value')}.{member}"
             case n.Index(index=index):
@@ -318,7 +325,9 @@ def _needed_precedence(parent: n.Node, field: str) -> int:
             return own
         case n.Unary(op="not"), _:
             return own
-        case n.Binary() | n.Chain() | n.Unary() | n.Range() | n.Spread(), _:
+        case n.Range() | n.Spread(), _:
+            return _SUM
+        case n.Binary() | n.Chain() | n.Unary(), _:
             return own + 1
     return _TARGET if own == _TARGET else _IF
 

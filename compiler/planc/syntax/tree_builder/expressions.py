@@ -1,5 +1,6 @@
 """Parser callbacks that build the syntax tree nodes of expressions, strings and node selectors."""
 
+import re
 from dataclasses import replace
 from itertools import groupby
 from typing import Any
@@ -13,6 +14,8 @@ from planc.syntax.tree_builder.base import BuilderBase, Children, plain_text
 from planc.syntax.tree_builder.plain_rules import node, node_with_items, sequence
 from planc_vocabulary.decimals import parse_decimal
 from planc_vocabulary.units import UNIT_MISSPELLINGS, UNITS
+
+_FORMAT_PIECE = re.compile(r"\{(.+?)\}|[^{]+")
 
 
 class Expressions(BuilderBase):
@@ -133,7 +136,7 @@ class Expressions(BuilderBase):
         found = FORMAT.search(self.source.text, start, end)
         if found and self.source.text[start : found.start()].strip():
             value = self.parse_interpolation(start, found.start())
-            return value and n.Formatted(self.span(start, end), value, found[1])
+            return value and n.Formatted(self.span(start, end), value, self._format(*found.span(1)))
         if self.source.text[start:end].strip():
             return self.parse_interpolation(start, end)
         self.report(
@@ -145,6 +148,12 @@ class Expressions(BuilderBase):
             replace="{{}}",
         )
         return None
+
+    def _format(self, start: int, end: int) -> n.Text:
+        parts: list[str | n.Expr | None] = []
+        for piece in _FORMAT_PIECE.finditer(self.source.text, start, end):
+            parts.append(self.parse_interpolation(*piece.span(1)) if piece[1] else piece[0])
+        return n.Text(self.span(start, end), tuple(filter(None, parts)))
 
     def _data(self, position: int) -> None:
         """Report an unescaped JSON brace. All occurrences in a file share one diagnostic."""

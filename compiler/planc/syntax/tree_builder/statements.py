@@ -1,10 +1,12 @@
 """Parser callbacks that build the syntax tree nodes of statements."""
 
 import re
+from itertools import groupby
 from typing import Any, Literal
 
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc.syntax.lexer import SETTINGS_OF_RUN
 from planc.syntax.traversal import with_fields
 from planc.syntax.tree_builder.base import Children, Option
 from planc.syntax.tree_builder.expectations import Expectations
@@ -12,10 +14,6 @@ from planc.syntax.tree_builder.plain_rules import node, node_with_items, sequenc
 from planc_vocabulary.overlaps import ADVISORY
 lazy from planc.diagnostics.spelling import did_you_mean
 
-_SETTINGS_OF_RUN = (
-    "client", "clients", "command", "env", "keys", "mix", "nodes", "operations", "processes",
-    "rate", "steps", "subscribers", "think", "timeout", "values",
-)  # fmt: skip
 _CLOSING = re.compile(r"(?:\s*\))+")
 
 
@@ -40,15 +38,18 @@ class Statements(Expectations):
 
     def let(self, span: Span, children: Children) -> n.Let:
         name, value = children
-        is_bare = isinstance(value, n.ListLiteral) and value.bare
-        if is_bare and not isinstance(name, n.Unpacking):
+        self._check_bare(name, value)
+        return n.Let(span, name, *_with_poll(value))
+
+    def _check_bare(self, name: n.Name, value: object) -> None:
+        if isinstance(value, n.ListLiteral) and value.bare and not isinstance(name, n.Unpacking):
             # `let limit = 1,000` must not become a list.
             help = "write a list in brackets, and a long number as `1_000`"
             self.report("PLC0141", value.span, "one name cannot take several values", help=help)
-        return n.Let(span, name, *_with_poll(value))
 
     def assign(self, span: Span, children: Children) -> n.Assign:
         name, *path, value = children
+        self._check_bare(name, value)
         return n.Assign(span, name, *_with_poll(value), tuple(path))
 
     def field_step(self, span: Span, children: Children) -> Any:
@@ -60,7 +61,7 @@ class Statements(Expectations):
     def run(self, span: Span, children: Children) -> n.Run:
         *parts, mark, body = children
         names = tuple(each for each in parts if isinstance(each, n.Name))
-        rest = self._with_shares(parts[len(names) :])
+        rest = self._with_shares(self._with_targets(parts[len(names) :]))
         rates = (Option("rate", e.span, e) for e in rest if isinstance(e, n.Rate))
         values = self.options([*(each for each in rest if isinstance(each, Option)), *rates])
         until, duration = values.get("until") or (None, values.get("duration"))
@@ -74,6 +75,24 @@ class Statements(Expectations):
         settings = tuple(each for each in lines if not (steady and isinstance(each, n.Rate)))
         return n.Run(span, names, duration, steady, body or (), until, mark, settings)
 
+    def further_target(self, span: Span, children: Children) -> Option:
+        return Option("target", span, children[0])
+
+    def _with_targets(self, parts: Children) -> Children:
+        """Join each further target to the `nodes` before it."""
+        joined: Children = []
+        for is_further, group in groupby(
+            parts, lambda e: isinstance(e, Option) and e.name == "target"
+        ):
+            if not is_further:
+                joined += group
+                continue
+            further, nodes = list(group), joined.pop()
+            targets = [*nodes.arguments, *(each.value for each in further)]
+            listed = self.targets(targets[0].span.to(further[-1].span), targets)
+            joined.append(with_fields(nodes, span=nodes.span.to(listed.span), arguments=(listed,)))
+        return joined
+
     def _with_shares(self, parts: Children) -> Children:
         """Join each further share to the `mix` or the `steps` before it."""
         joined: Children = []
@@ -85,7 +104,8 @@ class Statements(Expectations):
                 joined[-1] = with_fields(last, span=span, parts=(*last.parts, each))
             else:
                 message = f"`{each[0].id}` is no setting, and no `mix` comes directly before it"
-                help = did_you_mean(each[0].id, _SETTINGS_OF_RUN) or "write `mix` before a share"
+                settings = sorted(map(str.lower, SETTINGS_OF_RUN))
+                help = did_you_mean(each[0].id, settings) or "write `mix` before a share"
                 self.report("PLC0130", each[0].span, message, help=help)
         return joined
 

@@ -14,7 +14,9 @@ from planc_grammar.terminal_sets import kinds
 
 _OPENING = frozenset({"_RECORD", "LPAR", "LSQB"})
 _CLOSING = frozenset({"RBRACE", "RPAR", "RSQB"})
-_IN_OPERANDS = kinds("DOT LPAR LSQB PLUS MINUS STAR SLASH FLOOR MODULO POWER RANGE SPREAD")
+_IN_OPERANDS = kinds(
+    "DOT LPAR LSQB PLUS MINUS STAR SLASH FLOOR MODULO POWER RANGE SPREAD UNION CARET AMPERSAND"
+)
 """The tokens that can continue the grammar's rule `operand` after a value."""
 
 

@@ -50,6 +50,7 @@ from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.instants import Instant
 from planc_runtime.plan.values.nodeset import Requests
 from planc_runtime.plan.values.scope import Scope
+from planc_runtime.plan.values.value_formatting import show
 from planc_vocabulary.route_paths import parameters_in
 
 PORT = 8080
@@ -303,7 +304,7 @@ class MockServer:
     ) -> None:
         """Give a request the fields that the reply to a call has."""
         outcome = "unknown" if status >= 500 or not is_whole else "ok" if status < 400 else "fail"
-        latency = self._context.now() - request["at"]
+        latency = self._context.now() - request["at"].counted_from(0.0)
         request |= {"code": status, "status": status, "outcome": outcome, "latency": latency}
         self._unanswered.pop(id(request), None)
 
@@ -353,10 +354,17 @@ class MockServer:
         turn = self._reply_counts.get(id(replies), 0)
         self._reply_counts[id(replies)] = turn + advances
         for reply in unweighted:
-            turn -= reply.times
+            turn -= _times_of(reply, scope)
             if turn < 0:
                 return reply
         return unweighted[-1]
+
+
+def _times_of(reply: MockReply, scope: Scope) -> int:
+    times = value_of(reply.times, scope)
+    if isinstance(times, bool) or not isinstance(times, int | float) or times < 0 or times % 1:
+        raise InvalidResponse(f"`times` needs a whole number, not {show(times)}")
+    return int(times)
 
 
 def _error_response(status: int, message: str) -> Response:

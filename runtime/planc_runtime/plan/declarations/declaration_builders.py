@@ -461,7 +461,7 @@ def reply(
     after: Any = 0.0,
     probability: Any = None,
     cut: float | None = None,
-    times: int = 1,
+    times: Any = 1,
 ) -> MockReply:
     """Declare a response of a mock."""
     return MockReply(status, json, text, headers or {}, after, probability, cut, times)

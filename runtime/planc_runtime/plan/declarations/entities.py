@@ -416,7 +416,7 @@ class MockReply:
     probability: Any = None
     cut: float | None = None
     """The share of the body after which the connection is closed."""
-    times: int = 1
+    times: Any = 1
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -1,12 +1,13 @@
 """Expression tree nodes for string templates, logic, records, lists, ranges and function calls."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import Any, ClassVar
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.expressions.expr import (
+    MIRRORED,
     AsyncExpr,
     Binary,
     Binding,
@@ -16,6 +17,7 @@ from planc_runtime.plan.expressions.expr import (
     Var,
     cell_texts_of,
     describe,
+    describe_call,
     held_of,
     is_type_error,
     only_expressions,
@@ -136,7 +138,7 @@ class Chain(Expr):
     terms: tuple[Any, ...]
 
     def value(self, scope: Scope) -> bool:
-        operands = (named(each, operand(each, Binding.SUM), scope) for each in self.terms[::2])
+        operands = (named(each, operand(each, Binding.RANGE), scope) for each in self.terms[::2])
         return all(
             Binary(symbol.removeprefix("not "), *sides).value(scope) != symbol.startswith("not ")
             for symbol, sides in zip(self.terms[1::2], pairwise(operands), strict=True)
@@ -147,7 +149,7 @@ class Chain(Expr):
 
     def describe(self) -> str:
         terms = enumerate(self.terms)
-        return " ".join(each if at % 2 else operand(each, Binding.SUM) for at, each in terms)
+        return " ".join(each if at % 2 else operand(each, Binding.RANGE) for at, each in terms)
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(*self.terms)
@@ -433,6 +435,9 @@ class Between(Expr):
     def value(self, scope: Scope) -> Range:
         return Range(value_of(self.low, scope), value_of(self.high, scope))
 
+    def binding(self) -> Binding:
+        return Binding.RANGE
+
     def describe(self) -> str:
         return f"{describe(self.low)}..{describe(self.high)}"
 
@@ -452,6 +457,7 @@ class Call(Expr):
     function: Callable[..., Any]
     arguments: tuple[Any, ...]
     wants_scope: bool = False
+    is_field: bool = field(default=False, kw_only=True)
 
     def value(self, scope: Scope) -> Any:
         return value_of(self.held(scope), scope)
@@ -509,7 +515,7 @@ class Call(Expr):
         return "strings" if all(isinstance(each, str) for each in items) else ""
 
     def describe(self) -> str:
-        return f"{self.name}({', '.join(map(describe, self.arguments))})"
+        return describe_call(self.name, self.arguments, is_field=self.is_field)
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(*self.arguments)
@@ -590,6 +596,14 @@ def ends_with(whole: Any, suffix: Any) -> Expr:
 def power(base: Any, exponent: Any) -> Expr:
     """Build `base ** exponent`."""
     return Binary("**", base, exponent)
+
+
+def infix(left: Any, symbol: str, right: Any) -> Expr:
+    """Build an operator that Python would not keep as it is written: `infix(1, "<", x)`."""
+    if symbol not in MIRRORED or isinstance(left, Expr):
+        return Binary(symbol, left, right)
+    subject = _tested(right) if left is None and symbol in ("==", "!=") else right
+    return Binary(MIRRORED[symbol], subject, left, is_mirrored=True)
 
 
 def chain(*terms: Any) -> Expr:

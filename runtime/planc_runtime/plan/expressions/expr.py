@@ -9,7 +9,7 @@ evaluation itself is synchronous.
 """
 
 import math
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import IntEnum, auto
@@ -39,7 +39,6 @@ from planc_runtime.plan.values.comparisons import (
     STRICT,
     InvalidComparison,
     TypeMismatch,
-    occurrences,
 )
 from planc_runtime.plan.values.evaluation_errors import (
     Incomparable,
@@ -48,6 +47,7 @@ from planc_runtime.plan.values.evaluation_errors import (
     NotObserved,
 )
 from planc_runtime.plan.values.nodeset import Each, NodeSet, TestedName, field_of
+from planc_runtime.plan.values.ranges import Range
 from planc_runtime.plan.values.responses import Holding, NoValue, Response, holding, opened
 from planc_runtime.plan.values.scope import Scope, response_name
 from planc_runtime.plan.values.value_formatting import show
@@ -56,6 +56,7 @@ from planc_runtime.plan.values.value_sets import ValueSet
 from planc_vocabulary import decimals
 from planc_vocabulary.limits import CONSTANT_SIZE, DIGITS, VALUE_SIZE
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
+lazy from planc_runtime.plan.values import set_algebra
 lazy from planc_runtime.plan.values.instants import Instant, with_instants
 
 
@@ -67,6 +68,10 @@ class Binding(IntEnum):
     AND = auto()
     NOT = auto()
     COMPARISON = auto()
+    RANGE = auto()
+    UNION = auto()
+    EXCLUSION = auto()
+    INTERSECTION = auto()
     SUM = auto()
     PRODUCT = auto()
     SIGN = auto()
@@ -250,6 +255,13 @@ def operand(thing: Any, least: Binding) -> str:
     return f"({describe(thing)})" if is_loose else describe(thing)
 
 
+def describe_call(name: str, arguments: Sequence[Any], *, is_field: bool) -> str:
+    """Describe a function, which the plan may have written as a field of its only argument."""
+    if is_field and not IS_KEY.get():
+        return f"{operand(arguments[0], Binding.ATOM)}.{name}"
+    return f"{name}({', '.join(map(describe, arguments))})"
+
+
 async def evaluate(thing: Any, scope: Scope) -> Any:
     """Fetch the asynchronous parts of an expression, then evaluate it."""
     if not isinstance(thing, Expr):
@@ -337,13 +349,14 @@ class Probe(AsyncExpr):
 
     what: str
     arguments: tuple[Any, ...] = ()
+    is_field: bool = field(default=False, kw_only=True)
 
     @property
     def query(self) -> tuple[str, tuple[Any, ...]]:
         return self.what, self.arguments
 
     def describe(self) -> str:
-        return f"{self.what}({', '.join(map(describe, self.arguments))})"
+        return describe_call(self.what, self.arguments, is_field=self.is_field)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -560,9 +573,20 @@ class ErrorExpr(Expr):
         return self.what
 
 
+def _numbers_of(numbers: Range) -> list[int]:
+    if (whole := numbers.whole_numbers()) is None:
+        raise TypeError("only a range of whole numbers is a list")
+    check_limit(CONSTANT_SIZE, max(0, whole.stop - whole.start))
+    return list(whole)
+
+
 def _add(left: Any, right: Any) -> Any:
     if type(left) is ValueSet or type(right) is ValueSet:
-        raise TypeError("sets combine with `.union()`")
+        raise TypeError("sets combine with `|`")
+    if isinstance(left, Range) and isinstance(right, list | tuple):
+        left = _numbers_of(left)
+    elif isinstance(right, Range) and isinstance(left, list | tuple):
+        right = _numbers_of(right)
     # A plan's Python may return a list as a tuple.
     if isinstance(left, list | tuple) and isinstance(right, list | tuple):
         if isinstance(left, Holding) or isinstance(right, Holding):
@@ -573,7 +597,7 @@ def _add(left: Any, right: Any) -> Any:
 
 def _subtract(left: Any, right: Any) -> Any:
     if isinstance(left, ValueSet) and isinstance(right, ValueSet):
-        return ValueSet(each for each in left if not occurrences(right, each))
+        return set_algebra.combined("difference", left, right)
     return decimals.subtract(left, right)
 
 
@@ -600,6 +624,11 @@ def _power(base: Any, exponent: Any) -> Any:
     return result
 
 
+def _of_sets(symbol: str, left: Any, right: Any) -> Any:
+    return set_algebra.operated(symbol, left, right)
+
+
+_SET_BINDINGS = {"|": Binding.UNION, "^": Binding.EXCLUSION, "&": Binding.INTERSECTION}
 BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
     **LENIENT,
     "+": _add,
@@ -609,6 +638,7 @@ BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
     "//": decimals.floor_divide,
     "%": _remainder,
     "**": _power,
+    **{symbol: partial(_of_sets, symbol) for symbol in _SET_BINDINGS},
 }
 _STRICT_BINARY = {**BINARY, **STRICT}
 _SEARCHES = frozenset({"in", "contains", "matches"})
@@ -616,7 +646,10 @@ _BINDINGS = {
     **dict.fromkeys(("+", "-"), Binding.SUM),
     **dict.fromkeys(("*", "/", "//", "%"), Binding.PRODUCT),
     "**": Binding.POWER,
+    **_SET_BINDINGS,
 }
+MIRRORED = {"==": "==", "!=": "!=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
+"""The comparison that means the same with its sides exchanged."""
 
 
 def _of_only_node(symbol: str, left: Any, right: Any) -> tuple[Any, Any]:
@@ -657,6 +690,8 @@ class Binary(Expr):
     symbol: str
     left: Any
     right: Any
+    is_mirrored: bool = field(default=False, kw_only=True)
+    """Whether the plan has the literal on the left. Here it is always on the right."""
 
     def value(self, scope: Scope) -> Any:
         if self.symbol in _SEARCHES:
@@ -714,12 +749,14 @@ class Binary(Expr):
         return _BINDINGS.get(self.symbol, Binding.COMPARISON)
 
     def describe(self) -> str:
+        if self.is_mirrored and not IS_KEY.get():
+            return Binary(MIRRORED[self.symbol], self.right, self.left).describe()
         own = self.binding()
         right = operand(self.right, Binding(own + 1))
         if own is Binding.SIGN:
             return f"-{right}"
         # Arithmetic groups from the left, apart from powers, and comparisons do not group.
-        least = Binding.ATOM if own is Binding.POWER else max(own, Binding.SUM)
+        least = Binding.ATOM if own is Binding.POWER else max(own, Binding.RANGE)
         return f"{operand(self.left, least)} {self.symbol} {right}"
 
     def parts(self) -> Iterable[Expr]:
@@ -765,7 +802,7 @@ def _source_of_variable(part: Var, scope: Scope) -> Origin:
 
 @source_of.register(Binary)
 def _source_of_operator(part: Binary, scope: Scope) -> Origin:
-    if part.symbol != "+":
+    if part.symbol not in ("+", *_SET_BINDINGS):
         return Source.PLAN
     sides = source_of(part.left, scope), source_of(part.right, scope)
     if all(isinstance(each, Source) for each in sides):

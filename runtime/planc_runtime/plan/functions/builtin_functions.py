@@ -657,6 +657,18 @@ def children(target: Any) -> Expr:
     return Probe("children", (AsNodes(target),))
 
 
+def node_field(target: Any, name: str) -> Expr:
+    """Build `target.name` for a field that is read by a function, such as `log` or `memory`."""
+    functions: Mapping[str, Callable[[Any], Expr]] = {
+        "log": log_of,
+        "ready": is_ready,
+        **{e.__name__: e for e in (cpu, memory, open_files, connections, children, url, endpoint)},
+    }
+    found = functions[name](target)
+    assert isinstance(found, Call | Probe)
+    return replace(found, is_field=True)
+
+
 def url(target: Any, port: Any = None) -> Expr:
     """Return `scheme://host:port` of a node or a mock."""
     return _address("url", url_of, target, port)

@@ -33,6 +33,7 @@ from planc_vocabulary.decimals import rounded
 from planc_vocabulary.limits import DIGITS, REPEATS, VALUE_SIZE
 lazy from planc_runtime.plan.expressions.loop_items import loop_items
 lazy from planc_runtime.plan.values.list_index import distinct_values
+lazy from planc_runtime.plan.values.set_algebra import combined
 lazy from planc_vocabulary.methods import METHODS, SET_OPERATIONS, SET_TESTS
 
 _CLASSES: Mapping[str, Any] = {"text": str, "list": list | tuple, "record": Mapping}
@@ -78,27 +79,6 @@ def _set(values: Any = ()) -> ValueSet | NodeSet:
         return NodeSet(values.nodes)
     members = values if isinstance(values, list) else _items(values)
     return ValueSet(distinct_values(members))
-
-
-def _combined(name: str, own: ValueSet, values: Any) -> Any:
-    """Apply a method of sets."""
-    other = ValueSet(distinct_values(holding(_items(values))))
-    only_own = [each for each in own if not occurrences(other, each)]
-    only_other = [each for each in other if not occurrences(own, each)]
-    match name:
-        case "union":
-            return ValueSet([*own, *only_other])
-        case "intersection":
-            return ValueSet(each for each in own if occurrences(other, each))
-        case "difference":
-            return ValueSet(only_own)
-        case "symmetric_difference":
-            return ValueSet([*only_own, *only_other])
-        case "issubset":
-            return not only_own
-        case "issuperset":
-            return not only_other
-    return len(only_own) == len(own)
 
 
 def set_(*values: Any) -> Expr:
@@ -155,7 +135,9 @@ class Formatted(Call):
     __slots__ = ()
 
     def describe(self) -> str:
-        return f"{describe(self.arguments[0])}:{self.arguments[1]}"
+        value, written = self.arguments
+        inside = written if isinstance(written, str) else describe(written)[1:-1]
+        return f"{describe(value)}:{inside}"
 
 
 def _formatted(value: Any, specification: str) -> str:
@@ -167,7 +149,7 @@ def _formatted(value: Any, specification: str) -> str:
         raise WrongType(f"`:{specification}` cannot format {with_type(value)}: {error}") from None
 
 
-def formatted(value: Any, specification: str) -> Expr:
+def formatted(value: Any, specification: Any) -> Expr:
     """Build `{value:specification}`, with a format of Python."""
     return Formatted("formatted", _formatted, (value, specification))
 
@@ -293,7 +275,7 @@ def _call_method(name: str, owner: Any, *arguments: Any) -> Any:
     if name in (*SET_OPERATIONS, *SET_TESTS):
         if not isinstance(owner, ValueSet):
             raise WrongType(f"`.{name}()` needs a set, but got {with_type(owner)}; write `set(x)`")
-        return _combined(name, owner, *arguments)
+        return combined(name, owner, distinct_values(holding(_items(*arguments))))
     if isinstance(owner, list | tuple):
         return _LIST_METHODS[name](owner, *arguments)
     if isinstance(owner, str):

@@ -31,6 +31,7 @@ from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.measures import MEASURES_BY_LABEL
 lazy from planc_runtime.plan.expressions.sent_requests import RequestCollector
 lazy from planc_runtime.plan.schemas.schema import mismatches
+lazy from planc_runtime.plan.values.instants import Instant
 
 WORKLOADS = "workloads of the runs"
 """The hidden name under which a scope holds the workloads, with the settings of each `run`."""
@@ -144,7 +145,8 @@ def placed(window: Window | None, scope: Scope, origin: float) -> Window | None:
     def place(moment: Any) -> Moment | None:
         if moment is None or isinstance(moment, str | Edge):
             return moment
-        return Time(float(value_of(moment, scope)), origin)
+        time = value_of(moment, scope)
+        return Time(float(time), time.origin if isinstance(time, Instant) else origin)
 
     return Window(WindowKind.BETWEEN, *map(place, window.moments))
 

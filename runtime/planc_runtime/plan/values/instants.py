@@ -4,11 +4,22 @@ That clock starts again with each `run` and `over`. An instant remembers from wh
 that two which were read in different runs can still be compared.
 """
 
+import operator
 from collections.abc import Callable
 from typing import Any
 
 _DIGITS = 9
 """Subtracting the origin would otherwise leave the noise of binary fractions in each message."""
+
+
+def _ordering(compare: Callable[[float, Any], bool]) -> Callable[[Instant, Any], bool]:
+    """`max`, `sorted` and a range compare instants without passing through an operator."""
+
+    def method(self: Instant, other: Any) -> bool:
+        same = float(other.counted_from(self.origin)) if isinstance(other, Instant) else other
+        return compare(float(self), same)
+
+    return method
 
 
 class Instant(float):
@@ -31,12 +42,17 @@ class Instant(float):
     def counted_from(self, origin: float) -> Instant:
         return self if origin == self.origin else Instant.of(self.origin + self, origin)
 
+    __lt__, __le__ = _ordering(operator.lt), _ordering(operator.le)
+    __gt__, __ge__ = _ordering(operator.gt), _ordering(operator.ge)
+
     def __reduce__(self) -> tuple[type[float], tuple[float]]:
         return float, (float(self),)
 
 
 def with_instants(symbol: str, apply: Callable[[Any, Any], Any], left: Any, right: Any) -> Any:
     """Apply an operator of which at least one operand is an instant."""
+    if symbol in ("in", "contains"):
+        return apply(left, right)
     if isinstance(left, Instant) and isinstance(right, Instant):
         return apply(float(left), float(right.counted_from(left.origin)))
     if isinstance(left, Instant):

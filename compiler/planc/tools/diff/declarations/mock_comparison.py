@@ -15,6 +15,7 @@ from planc.tools.diff.normalization.canonical_form import Form
 from planc_vocabulary.route_paths import may_overlap
 
 _NO_DELAY: Form = ("=", "duration", 0)
+_ONCE: Form = ("=", "number", 1)
 
 
 def compare_mock_routes(differ: Differ, old: m.Mock, new: m.Mock) -> None:
@@ -55,9 +56,11 @@ def _compare_replies(differ: Differ, old: m.MockRoute, new: m.MockRoute) -> Verd
     shares = [sum(each.probability or 0.0 for each in side) for side in fails]
     verdicts = [by_size(shares[0], shares[1], STRONGER)]
     for a, b in zip(*successes, strict=True):
-        if not differ.same(a.changed(after=None, times=1), b.changed(after=None, times=1), Scope()):
+        if not differ.same(_plain(a), _plain(b), Scope()):
             return DIFFERENT
-        verdicts.append(by_size(a.times, b.times, STRONGER if _is_error(a) else DIFFERENT))
+        counts = differ.forms(a.times, b.times, Scope())
+        more = STRONGER if _is_error(a) else DIFFERENT
+        verdicts.append(strictness.compare_amounts(counts[0] or _ONCE, counts[1] or _ONCE, more))
         delays = differ.forms(a.after, b.after, Scope())
         verdicts.append(
             strictness.compare_amounts(delays[0] or _NO_DELAY, delays[1] or _NO_DELAY, STRONGER)
@@ -69,6 +72,10 @@ def _compare_replies(differ: Differ, old: m.MockRoute, new: m.MockRoute) -> Verd
     kinds = differ.forms(before, after, Scope())
     is_replaced = bool(set(kinds[0]) - set(kinds[1]) and set(kinds[1]) - set(kinds[0]))
     return DIFFERENT if is_replaced else verdict
+
+
+def _plain(reply: m.MockReply) -> m.MockReply:
+    return reply.changed(after=None, times=None)
 
 
 def _is_failure(reply: m.MockReply) -> bool:

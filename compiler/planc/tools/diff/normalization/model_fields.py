@@ -13,6 +13,7 @@ _IGNORED: dict[type[Part], str] = {
     Part: "span",
     m.Constant: "written",
     m.Unpacked: "written",
+    m.Apply: "written",
     m.Declaration: "key name is_own adjusts is_inline",
     m.Service: "folder",
     m.Client: "folder has_over",

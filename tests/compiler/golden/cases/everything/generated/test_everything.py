@@ -865,7 +865,7 @@ async def test_expectations(s: planc.Scenario) -> None:
 
     # > expect 3 < len(list)
     # facts: check, expectation
-    await s.expect(planc.len_(list_) > 3)
+    await s.expect(planc.infix(3, "<", planc.len_(list_)))
 
     # > expect [1, reply.status] == list
     # facts: check, expectation
@@ -1377,7 +1377,7 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
 
     # > expect extras.url contains "http"
     # facts: check, expectation
-    await s.expect(planc.contains(planc.url(extras), "http"))
+    await s.expect(planc.contains(planc.node_field(extras, "url"), "http"))
 
     # > expect first(nodes(extras)).name == "p" and last(nodes(extras)).status.ok
     # facts: check, expectation
