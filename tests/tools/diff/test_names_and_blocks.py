@@ -25,6 +25,8 @@ steps is_small(number) { expect number < 9; expect number > 0 }
 steps busy() { run load for 1s { always n3.running; at 0.5s restart n1 } }
 steps judge() { expect p99 latency < 1s }
 steps rest() { wait 5s }
+mock mailer { POST "/send" -> 202 }
+steps mailed(least) { expect count(mailer.requests) >= least }
 scenario "s" { BODY }
 """
 SUM = "let sum = 0; let other = 0; set other = 1; for i in 1..3 { set sum = sum + i }; "
@@ -39,9 +41,12 @@ CHECK = 'expect call api.read("a") has code == 200'
 COUNT = "n1.status.count"
 SETS = f"let x = 1; set x = 2; expect {COUNT} > x"
 HIDES = f"let x = 5; repeat 2 times {{ expect {COUNT} > x; let x = 1; expect {COUNT} != x }}"
+AT_LEAST = "expect count(mailer.requests) >= 2"
+MAILED = f'mock mailer {{ POST "/send" -> 503 }}; {RUN}; {AT_LEAST}'
 
 # Each edit is a body, a part of it, and the replacement. An empty part is the whole body.
 STOPPED = {
+    "steps that ask less of the scenario's own mock": (MAILED, AT_LEAST, "mailed(1)"),
     "a deleted set": (SETS, "set x = 2; ", ""),
     "a moved set": (SETS, "", f"let x = 1; expect {COUNT} > x; set x = 2"),
     "another first value": (SUM, "sum = 0", "sum = -9"),
@@ -106,6 +111,7 @@ STOPPED = {
     "a wider range of values": (f"expect {COUNT} in 1..5", "5", "9"),
 }
 PASSED = {
+    "steps that read the scenario's own mock": (MAILED, AT_LEAST, "mailed(2)"),
     "a renamed variable": (SUM, "sum", "total"),
     "a renamed name of together": (
         f"together {{ let early = {COUNT}; restart n2 }}; expect early > 0",

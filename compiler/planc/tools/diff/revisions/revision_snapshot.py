@@ -79,6 +79,17 @@ class Revision:
         }
 
     @cached_property
+    def replaced_mocks(self) -> dict[str, str]:
+        """For the key of a scenario's own mock, that of its plan's mock with the same name."""
+        found = {}
+        for plan in self.snapshot.plans.values():
+            own = {e.key: e.name for scenario in plan.scenarios for e in scenario.own_mocks}
+            mocks = (each for each in plan.declarations if isinstance(each, m.Mock))
+            shared = {each.name: each.key for each in mocks if each.key not in own}
+            found |= {key: shared[name] for key, name in own.items() if name in shared}
+        return found
+
+    @cached_property
     def variables(self) -> set[str]:
         """The local names that a `set` changes, in any block."""
         parts = m.walk(tuple(self.snapshot.plans.values()))

@@ -61,6 +61,9 @@ class _Expansion(Canonicalizer):
             return "Together", tuple(self.block((each,), env) for each in part.body)
         if isinstance(part, m.Run | m.Over):
             return self.plain(part, env, "body"), self.expanded(part.body, env, is_concurrent=True)
+        if isinstance(part, m.Reference) and part.key in self.side.replaced_mocks:
+            # `steps` name the plan's mock, but use the one that their scenario declares again.
+            part = part.changed(key=self.side.replaced_mocks[part.key])
         if isinstance(part, m.Template):
             part = part.changed(parts=tuple(self._piece(each, env) for each in part.parts))
         match form := super().of(part, env):
