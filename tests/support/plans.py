@@ -125,6 +125,9 @@ _CLAUSES = {"route", "probe_port"}.union(*_CLAUSES_OF_ACTIONS.values())
 
 _BEFORE_BRACKETS = ("postfix", "name", "count_factor", "operation_name")
 
+_CLEAR_WINDOWS = {"after faults": "after heal"}
+"""The windows that could mean two moments, each with one that cannot."""
+
 _DEEPEST = 60
 """The maximum nesting of rules. A parenthesized expression takes thirteen levels."""
 
@@ -229,6 +232,7 @@ class _Sentence:
         if name.startswith(("___run_settings", "___from_nodes")) and "mix_part" in symbols:
             symbols = [*symbols[:-1], "MIX", "mix_part"]  # A share cannot follow another setting.
         sentence = self.symbols(method, symbols)
+        sentence = _CLEAR_WINDOWS.get(sentence, sentence)
         # Before an operator of arithmetic, `any(...)` starts `any (N) * 2 of`. In a table, `|`
         # ends a cell.
         return f"({sentence})" if method == "quantifier_call" or "UNION" in symbols else sentence

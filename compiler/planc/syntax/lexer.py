@@ -76,7 +76,7 @@ _SELECTION_FOLLOWS = re.compile(r"[ \t]+(?!(?:for|if|in|and|or|not|else)\b)\w")
 """What distinguishes `each of` and `zone east of` from items named `each` and `zone`."""
 _MEASURE_WORDS = frozenset(word.upper() for word in (*WORD_MEASURES, "recovery"))
 _MEASURE_CONTINUES = re.compile(
-    r"[ \t]+(?:in[ \t]+bytes\b|over[ \t]+time\b|of[ \t]+\w|on\b(?![ \t]+(?:port|links)\b)"
+    r"[ \t]+(?:in[ \t]+bytes\b|over[ \t]+time\b|of[ \t]+[\w\"(]|on\b(?![ \t]+(?:port|links)\b)"
     r"|(?:during|outside|between)\b|(?:before|after)\b"
     r"(?![^\n\"#]*\b(?:sends|answers|creates|writes|syncs|truncates|renames|removes)[ \t]))"
 )
