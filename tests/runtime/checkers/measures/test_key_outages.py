@@ -1,4 +1,4 @@
-"""An outage belongs to keys: a dead shard is one, and errors that strike any key are none."""
+"""An outage belongs to keys: a dead shard is one, and errors that hit any key are none."""
 
 from random import Random
 
@@ -65,7 +65,7 @@ def test_two_outages_do_not_include_the_time_between_them():
 
 @pytest.mark.parametrize("keys", [2, 30, 1000])
 @pytest.mark.parametrize("share", [0.05, 0.33, 0.66, 1])
-def test_errors_that_strike_any_key_are_no_outage_of_keys(share, keys):
+def test_errors_that_hit_any_key_are_no_outage_of_keys(share, keys):
     def fails(at, _, rng):
         return (START <= at < 8 or 10 <= at < HEAL) and rng.random() < share
 
