@@ -83,7 +83,9 @@ def status(rng: Random) -> Cases:
 def status_after_a_restart(rng: Random) -> Cases:
     case = problems.lasting_errors(rng)
     others = [*problems.FAILURES[1:], "409"]
-    if case.defect.operation not in ("read", "dequeue", "delete"):
+    # The Python clients of this suite return None for it, so planc sees a success.
+    is_hidden = case.protocol == "python" and case.defect.operation == "balances"
+    if case.defect.operation not in ("read", "dequeue", "delete") and not is_hidden:
         # To the other operations, 404 is the ordinary answer if there is nothing.
         others.append("404")
     return case.with_defect(effect="500"), case.with_defect(effect=rng.choice(others))

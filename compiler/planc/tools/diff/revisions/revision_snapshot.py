@@ -81,7 +81,7 @@ class Revision:
     @cached_property
     def replaced_mocks(self) -> dict[str, str]:
         """For the key of a scenario's own mock, that of its plan's mock with the same name."""
-        found = {}
+        found: dict[str, str] = {}
         for plan in self.snapshot.plans.values():
             own = {e.key: e.name for scenario in plan.scenarios for e in scenario.own_mocks}
             mocks = (each for each in plan.declarations if isinstance(each, m.Mock))

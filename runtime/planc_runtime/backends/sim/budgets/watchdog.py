@@ -113,7 +113,7 @@ class Watchdog:
             signal.pthread_kill(self._main, self._signal)
         else:
             self._is_asked = True
-            _thread.interrupt_main(self._signal)
+            _thread.interrupt_main(self._signal)  # type: ignore[arg-type]
 
     def _place(self, process: Process) -> tuple[str, str]:
         """Return the name of a running node and its current line."""
