@@ -127,8 +127,11 @@ def test_a_deadlock_of_the_simulation_is_inconclusive_and_says_who_waits(
     assert "stuck.py" in summary.because
 
 
-def test_a_defect_of_planc_is_an_error_with_its_stack(play: Any, project: Any) -> None:
-    path = project.scenario("await s.wait('soon')")
+def test_a_defect_of_planc_is_an_error_with_its_stack(
+    project: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("planc_runtime.plan.statements.rules.drawn", lambda *_: float("soon"))
+    path = project.scenario("await s.wait(0.1)")
     with pytest.raises(ValueError, match="soon"):
         project.run(path)
     folder = project.root / "reports/demo/tiny/scenarios/test_it_works"
