@@ -343,3 +343,7 @@ def _caveats(summary: ScenarioSummary) -> Iterator[str]:
         if fault.hold is not InjectionStatus.INSTALLED:
             yield f"fault {fault.hold.value}: {fault.line}: {fault.name}: {fault.proof}"
     yield from summary.describe_cut_replies()
+    if summary.verdict is ScenarioVerdict.FAILED:
+        # The failure has replaced these reasons, but they still keep the other parts from passing.
+        doubts = (each for part in summary.parts for each in part.doubts)
+        yield from (f"this keeps a part from passing: {each}" for each in doubts)

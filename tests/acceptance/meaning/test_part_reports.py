@@ -69,6 +69,11 @@ CASES = {
         [f"for n in 1..n1.status.count {{ {GOOD} }}", GOOD],
         "inconclusive passed",
     ),
+    "no evidence in the set-up": (
+        f"for n in 1..n1.status.count {{ {ADD} }}",
+        [GOOD, BAD],
+        "inconclusive failed",
+    ),
     "open leak check": (
         "",
         ["expect n1.status.count levels off", ENDS],
@@ -115,6 +120,7 @@ def test_each_part_is_reported(root: Path, command: tuple[str, ...]) -> None:
     assert done.returncode == 1, done.stdout + done.stderr
     assert junit_results(root) == {title: case[-1] for title, case in CASES.items()}, done.stdout
     assert "did not run <2>" in " ".join(done.stdout.replace(":", "").split())
+    assert "note: this keeps a part from passing: parts.plan" in " ".join(done.stdout.split())
     assert ScenarioSummary.read(root / "reports/parts/scenarios/test_stress_run").run == "stress"
     healed = ScenarioSummary.read(root / "reports/parts/scenarios/test_healed")
     assert [each.outcome for each in healed.clean_up] == ["done"]

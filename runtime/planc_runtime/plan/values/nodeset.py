@@ -2,13 +2,18 @@
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from planc_runtime.interfaces.node import NodeFiles, NodeLog, Placement
 from planc_runtime.plan.values.evaluation_errors import Missing, NoColumn, NodeDown, NotNodes
 from planc_vocabulary.port_selection import ADDRESS_FIELDS
 lazy from planc_runtime.interfaces.sql_row import Row
 lazy from planc_runtime.plan.values.log_text import LogText
+
+_ATTRIBUTES = frozenset(
+    {"name", "index", "cluster", "zone", "host", "ip", "ports", "data", "running"}
+)
+"""The fields of nodes that a plan's Python code can read. None of them needs a request."""
 
 
 class NodeView(Protocol):
@@ -124,6 +129,16 @@ class NodeSet:
 
     def __getitem__(self, index: int | slice) -> NodeSet:
         return NodeSet(self.nodes[index]) if isinstance(index, slice) else self.at(index)
+
+    # The type checker would accept every misspelt attribute in the engine if it saw this.
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> Any:
+            if name not in _ATTRIBUTES:
+                raise AttributeError(
+                    f"nodes have no attribute {name!r}, but {', '.join(sorted(_ATTRIBUTES))}"
+                )
+            return self.field(name)
 
     def __add__(self, other: Any) -> NodeSet:
         return union((self, _operand(other)))
