@@ -37,7 +37,7 @@ class Protocol:
     text_fields: tuple[str, ...] = ()
     """The response fields that are strings, although they are numbers in other protocols."""
     streams: bool = False
-    """Whether its transport can subscribe to streams."""
+    """Whether any of its requests may open a stream. Over redis, the command decides that."""
     module: str = ""
     """An optional Python module that its transport imports."""
     extra: str = ""
@@ -92,6 +92,15 @@ REQUEST_FORMS = {
 """The protocol that defines each request form."""
 HTTP_PROTOCOLS = ("http", "sse", "websocket")
 """The protocols whose requests carry headers and cookies."""
+_REDIS_SUBSCRIPTIONS = frozenset({"SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE"})
+"""The Redis commands that open a stream."""
+CHANNEL_FIELD = "channel"
+"""The field that a message of such a stream has beside `reply`."""
+
+
+def is_redis_subscription(command: object) -> bool:
+    """Return whether the first word of a Redis command opens a stream."""
+    return isinstance(command, str) and command.upper() in _REDIS_SUBSCRIPTIONS
 
 
 def plugin_protocol(name: str) -> Protocol:

@@ -1690,11 +1690,18 @@ module.exports = grammar({
 
     others: $ => 'others',
 
-    tuple_of: $ => seq('(', $._expr, ',', optional(seq(list($._expr), optional(','))), ')'),
+    tuple_of: $ => seq('(', $._list_item, ',', optional(seq(list($._list_item), optional(','))), ')'),
 
     list_comprehension: $ => seq('[', $.comprehension, ']'),
 
-    list: $ => seq('[', optional(seq(list($._expr), optional(','))), ']'),
+    list: $ => seq('[', optional(seq(list($._list_item), optional(','))), ']'),
+
+    _list_item: $ => choice(
+      $._expr,
+      $.starred,
+    ),
+
+    starred: $ => seq('*', $._range),
 
     record: $ => seq('{', optional(choice(seq(list($._record_entry), optional(',')), seq($.field, repeat1($.loop)))), '}'),
 
@@ -1708,7 +1715,7 @@ module.exports = grammar({
     field: $ => seq(choice($._expr, alias(choice('all', 'any', 'if', 'not'), $.name)), ':', $._expr),
 
     set_literal: $ => choice(
-      seq('{', list($._expr), optional(','), '}'),
+      seq('{', list($._list_item), optional(','), '}'),
       $.set_comprehension,
     ),
 

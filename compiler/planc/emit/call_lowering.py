@@ -31,7 +31,7 @@ def request(exprs: Expressions, node: m.Probe | m.Action) -> Code:
         case m.LogLine(pattern=pattern):
             return planc("log_line", Constant(pattern))
         case m.RedisCommand(words=words):
-            return planc("redis", *map(exprs.lower, words))
+            return planc("redis", *map(exprs.lower, words), *exprs.options(rest=node.rest))
         case m.TcpLine(text=text):
             return planc("line", exprs.lower(text), *exprs.options(until=node.until))
         case m.SqlQuery(texts=texts):

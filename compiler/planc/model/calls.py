@@ -55,6 +55,8 @@ class LogLine(Item):
 class RedisCommand(Item):
     kind: Literal["redis"] = "redis"
     words: tuple[Expression, ...]
+    rest: Expression | None = None
+    """The list of the further words, if only the run shows their number."""
 
 
 class TcpLine(Item):

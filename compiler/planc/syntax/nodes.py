@@ -120,6 +120,18 @@ class ListLiteral(Node):
     _not_compared: ClassVar[frozenset[str]] = frozenset({"span", "bare"})
 
 
+class Starred(Node):
+    """`*values`, which stands for its items."""
+
+    value: Expr
+
+
+class SplicedList(Node):
+    """A list with a `Starred` among its items, so that its text does not show its length."""
+
+    items: tuple[Expr | Starred, ...]
+
+
 class Record(Node):
     """A record literal. A field name is a `Text` only if it has an interpolation."""
 
@@ -135,7 +147,7 @@ class MergedRecord(Node):
 class SetLiteral(Node):
     """`{1, 2}`, or `{ITEM for ...}`."""
 
-    members: ListLiteral | Comprehension
+    members: ListLiteral | SplicedList | Comprehension
 
 
 class Range(Node):
@@ -239,7 +251,7 @@ Expr = (
     Number | Quantity | Text | PeersText | Bool | NoneLiteral | Name | Attribute | Index | Call
     | ListLiteral | Record | Range | Spread | Unary | Binary | Conditional | AnyOf | EachOf
     | AllOf | ZoneOf | Others | Measure | Slice | NamedArgument | PythonCall | Chain | Comprehension
-    | Formatted | MergedRecord | SetLiteral | PartOf
+    | Formatted | MergedRecord | SplicedList | SetLiteral | PartOf
 )  # fmt: skip
 
 # --- calls --------------------------------------------------------------------------------------

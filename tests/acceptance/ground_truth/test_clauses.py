@@ -47,7 +47,7 @@ NO_CLAUSES = {
     *("function_call", "function_call_by", "quantifier_call", "named_argument", "key", "slice"),
     *("comparisons", "trailing_conditional", "tuple_of", "comprehension", "list_comprehension"),
     *("loop", "unpacking", "pattern_part", "set_literal", "set_comprehension"),
-    *("merged_record", "bare_tuple"),
+    *("merged_record", "bare_tuple", "starred"),
     # Positions of expressions; tests/acceptance/meaning/slots checks them.
     *("step_inside", "field_step", "operation_name", "count_group"),
     # For `planc lint` and `planc diff` only; tests/compiler/lint/test_command.py checks it.

@@ -6,7 +6,7 @@ import random
 import signal
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from contextvars import copy_context
 from functools import partial
 from typing import Any
@@ -18,6 +18,7 @@ from tests.support.stores import HOST, redis_servers
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, RedisCommand, connect
+from planc_runtime.clients.errors import NoResponse
 from planc_runtime.clients.redis.slots import SLOTS, slot_of
 from planc_runtime.clients.redis.transport import RedisTransport
 from planc_runtime.engine.clients import factory
@@ -142,6 +143,57 @@ def test_generated_commands_agree_with_redis_py_while_a_slot_migrates(cluster: C
 
     asyncio.run(run())
     assert cluster.errors("ASK") > 10
+
+
+@pytest.mark.parametrize(
+    ("subscribe", "publish"),
+    [("SUBSCRIBE", "PUBLISH"), ("PSUBSCRIBE", "PUBLISH"), ("SSUBSCRIBE", "SPUBLISH")],
+)
+def test_a_subscription_at_any_node_gets_the_messages(
+    cluster: Cluster, subscribe: str, publish: str
+) -> None:
+    channel = f"{{b}}{subscribe}"
+
+    async def run() -> list[str]:
+        publisher = cluster.client(1)
+        waits = [
+            asyncio.create_task(cluster.client(n).invoke("any", ((subscribe, channel),)))
+            for n in range(6)
+        ]
+        while not all(each.done() for each in waits):
+            await publisher.invoke("any", ((publish, channel, "hello"),))
+            await asyncio.wait(waits, timeout=0.05)
+        await publisher.close()
+        assert [each.result().value for each in waits] == ["hello"] * 6
+        return [each.result().node or "" for each in waits]
+
+    served_by = asyncio.run(run())
+    if subscribe == "SSUBSCRIBE":
+        assert set(served_by) <= {"n0", "n3"}
+    else:
+        assert served_by == [f"n{n}" for n in range(6)]
+
+
+def test_a_subscription_ends_when_its_slot_moves_and_the_next_one_follows(cluster: Cluster) -> None:
+    slot = slot_of(b"wandering")
+    source = slot * 3 // SLOTS
+    target = (source + 1) % 3
+    nodes = [Endpoint(f"n{n}", HOST, port) for n, port in enumerate(cluster.ports)]
+    transport = RedisTransport(ClientSpec("kv", "redis", {}, timeout=30.0))
+    transport.meet(nodes)
+    scope = {"words": ("SSUBSCRIBE", "wandering")}
+
+    async def run() -> None:
+        stream = await transport.subscribe(nodes[source], ANY, scope)
+        list(cluster.migration(slot, source, target))
+        with closing(stream), pytest.raises(NoResponse, match="ended the subscription"):
+            await stream.receive()
+        with closing(await transport.subscribe(nodes[source], ANY, scope)) as stream:
+            cluster.nodes[target].spublish("wandering", "here")
+            assert await stream.receive() == {"reply": "here", "channel": "wandering"}
+
+    asyncio.run(run())
+    assert transport.asked is nodes[target]
 
 
 def test_keys_on_both_sides_of_a_migration_are_tried_again(cluster: Cluster) -> None:

@@ -54,6 +54,9 @@ def with_query(
 
 
 def _records(resolver: ExpressionResolver, node: n.Expr, scope: Scope, kind: str) -> m.Expression:
+    if isinstance(node, n.SplicedList):
+        listed = resolver.analyse(node, scope)
+        return _with_files(resolver, listed) if kind == "multipart" else listed
     if not isinstance(node, n.ListLiteral):
         return _record(resolver, node, scope, kind)
     records = tuple(_record(resolver, each, scope, kind) for each in node.items)
@@ -62,10 +65,19 @@ def _records(resolver: ExpressionResolver, node: n.Expr, scope: Scope, kind: str
 
 def _record(resolver: ExpressionResolver, node: n.Expr, scope: Scope, kind: str) -> m.Expression:
     record = resolver.folded(resolver.typed(node, scope, "record", f"the fields of `{kind}`"))
-    if kind == "multipart" and isinstance(record, m.RecordOf):
-        parts = tuple((name, _part(resolver, value)) for name, value in record.fields)
-        return record.changed(fields=parts)
-    return record
+    return _with_files(resolver, record) if kind == "multipart" else record
+
+
+def _with_files(resolver: ExpressionResolver, value: m.Expression) -> m.Expression:
+    """Resolve the files in a record of a multipart form, or in each written record of a list."""
+    match known := resolver.folded(value):
+        case m.RecordOf(fields=fields):
+            return known.changed(fields=tuple((name, _part(resolver, e)) for name, e in fields))
+        case m.ListOf(items=items):
+            return known.changed(items=tuple(_with_files(resolver, each) for each in items))
+        case m.Operator(op="+", operands=lists):
+            return known.changed(operands=tuple(_with_files(resolver, each) for each in lists))
+    return value
 
 
 def _text(value: str, span: Span) -> m.Constant:

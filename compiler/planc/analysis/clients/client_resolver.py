@@ -35,7 +35,15 @@ from planc.analysis.services.tls_settings_resolver import client_tls, tls_words
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
 from planc.vocabulary.keywords import OUTCOME_WORDS, ROUTES
-from planc_vocabulary.protocols import GROUP, HTTP_PROTOCOLS, PROGRAM, PROTOCOLS, get_protocol
+from planc_vocabulary.protocols import (
+    CHANNEL_FIELD,
+    GROUP,
+    HTTP_PROTOCOLS,
+    PROGRAM,
+    PROTOCOLS,
+    get_protocol,
+)
+lazy from planc.analysis.protocols.redis import subscribes
 lazy from planc.vocabulary.plugins import plugin_names
 
 _TARGET_NODE_FIELDS = ("name", "ip", "ip6", "port")
@@ -271,7 +279,10 @@ class _ClientResolver:
             response_scope = self.response_scope(scope)
             scope = with_words(scope, ("resume",)) if line.resume else scope
             action = self.action(line, self.request_scope(scope, has_token=self.logs_in_once))
-        self.check_stream_options(line)
+        is_subscription = self.protocol.name == "redis" and subscribes(action)
+        if is_subscription:
+            response_scope = with_words(scope, (*self.protocol.answer, CHANNEL_FIELD))
+        self.check_stream_options(line, is_subscription=is_subscription)
         position, start = (line.resume.position, line.resume.start) if line.resume else (None, None)
         defaults = defaults_of(self.resolver, line, self.scope)
         check_constant(self.problems, defaults)
@@ -298,15 +309,19 @@ class _ClientResolver:
             is_http=self.protocol.name == "http",
         )
 
-    def check_stream_options(self, line: n.Operation) -> None:
+    def check_stream_options(self, line: n.Operation, *, is_subscription: bool) -> None:
         streams = self.protocol.streams and not isinstance(line.action, n.Flow)
+        if is_subscription and line.resume is not None:
+            message = "Redis keeps no published messages, so a subscription cannot resume"
+            help = "remove `resume`"
+            self.problems.report("bad-subscription", line.resume.span, message, help=help)
         for word, option in (("only when", line.only_when), ("resume", line.resume)):
-            if option is not None and not streams and not self.unknown_protocol:
+            if option is not None and not (streams or is_subscription or self.unknown_protocol):
                 self.problems.report(
                     "bad-subscription",
                     option.span,
                     f"`{word}` applies to the messages of a stream, and `{line.name.id}` has none",
-                    help="declare streams in a client over sse or websocket",
+                    help="declare streams over sse or websocket, or with Redis's SUBSCRIBE",
                 )
 
     def when(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:

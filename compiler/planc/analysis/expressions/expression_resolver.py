@@ -29,6 +29,7 @@ lazy from planc.analysis.expressions.known_values import folded
 lazy from planc.analysis.expressions.loop_resolver import comprehension
 lazy from planc.analysis.expressions.measure_resolver import measure
 lazy from planc.analysis.expressions.method_resolver import slice_of
+lazy from planc.analysis.expressions.spliced_lists import spliced_list
 
 PEER_WORDS = ("name", "ip", "ip6", "index", "zone")
 """The fields of each node that `{peers "..."}` can use, in addition to its ports."""
@@ -82,6 +83,8 @@ class ExpressionResolver(ResolverBase):
             case n.ListLiteral(items=items):
                 resolved = tuple(self.analyse(item, scope) for item in items)
                 return m.ListOf(span=span, type=list_type(resolved), items=resolved)
+            case n.SplicedList():
+                return spliced_list(self, node, scope)
             case n.Record(fields=fields):
                 return self.record(span, fields, scope)
             case n.MergedRecord(parts=parts):

@@ -222,7 +222,7 @@ def _operand(resolver: ResolverBase, node: n.Expr, scope: Scope) -> m.Expression
 
 def is_default(node: n.Expr) -> bool:
     """Return whether the right side of `or` is a replacement for a missing value."""
-    literals = (n.NoneLiteral, n.Text, n.Number, n.Quantity, n.ListLiteral, n.Record)
+    literals = (n.NoneLiteral, n.Text, n.Number, n.Quantity, n.ListLiteral, n.SplicedList, n.Record)
     return isinstance(node, literals)
 
 

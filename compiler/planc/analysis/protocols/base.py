@@ -51,18 +51,33 @@ def parameters_in(part: object) -> frozenset[str]:
     return frozenset(each.name for each in references if each.means == "parameter")
 
 
+def leading_items(
+    resolver: ExpressionResolver, value: m.Expression
+) -> tuple[tuple[m.Expression, ...], m.Expression | None]:
+    """Split a list into the items whose positions are known, and the list of any others."""
+    match resolver.folded(value):
+        case m.ListOf(items=items):
+            return items, None
+        case m.Operator(op="+", operands=(left, right)) as joined:
+            items, rest = leading_items(resolver, left)
+            if rest is not None:
+                return items, joined.changed(operands=(rest, right))
+            more, rest = leading_items(resolver, right)
+            return (*items, *more), rest
+        case m.Apply(function="list", arguments=(listed,)) if listed.type == "list":
+            return leading_items(resolver, listed)
+        case m.Constant(type="any"):
+            return (), None  # It has been reported.
+    return (), value
+
+
 def items_of(
     resolver: ExpressionResolver, value: m.Expression, what: str
 ) -> tuple[m.Expression, ...]:
     """Return the items of a list that makes up a request, whose length must be known."""
-    match resolver.folded(value):
-        case m.ListOf(items=items):
-            return items
-        case m.Operator(op="+", operands=lists):
-            return tuple(item for each in lists for item in items_of(resolver, each, what))
-        case m.Constant(type="any"):
-            return ()  # It has been reported.
-    message = f"the number of {what} must be known at compile time"
-    help = "write a list in brackets, whose items can be any expressions"
-    resolver.problems.report("not-constant", value.span, message, help=help)
-    return ()
+    items, rest = leading_items(resolver, value)
+    if rest is not None:
+        message = f"the number of {what} must be known at compile time"
+        help = "write a list in brackets, whose items can be any expressions"
+        resolver.problems.report("not-constant", rest.span, message, help=help)
+    return items

@@ -60,9 +60,14 @@ def _query(resolver: ExpressionResolver, node: n.SqlQuery, scope: Scope) -> m.Sq
         if named.type == "list":
             return m.SqlQuery(span=node.span, texts=items_of(resolver, named, "queries"))
     result_scope = with_words(scope, PROTOCOLS["sql"].answer)
-    resolved = []
-    for position, text in enumerate(node.texts):
-        resolved.append(text_of(resolver, text, result_scope if position else scope))
+    written = (e for t in node.texts for e in (t.items if isinstance(t, n.SplicedList) else (t,)))
+    resolved: list[m.Expression] = []
+    for text in written:
+        if isinstance(text, n.Starred):
+            named = resolver.typed(text.value, scope, "list", "what follows `*`")
+            resolved += items_of(resolver, named, "queries")
+        else:
+            resolved.append(text_of(resolver, text, result_scope if resolved else scope))
     return m.SqlQuery(span=node.span, texts=tuple(resolved))
 
 

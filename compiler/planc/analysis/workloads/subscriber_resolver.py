@@ -9,7 +9,7 @@ from planc.syntax import nodes as n
 from planc_vocabulary.operation_semantics import VALUES, parse_meaning
 from planc_vocabulary.operation_verbs import PUBLISHING_VERBS
 from planc_vocabulary.protocols import get_protocol
-lazy from planc.analysis.protocols import grpc
+lazy from planc.analysis.protocols import grpc, redis
 
 
 def subscribers(
@@ -44,16 +44,20 @@ def _line(
     name, operation = line.operation.id, client.operation(line.operation.id)
     check_generated(body.problems, operation, line.operation.span)
     if operation is not None and not _can_stream(client, operation):
-        help = "subscribe to an operation over sse, a `LISTEN` over websocket, or a gRPC stream"
+        help = (
+            "subscribe to an operation over sse, a `LISTEN` over websocket, a gRPC stream, or a "
+            "Redis command that begins with SUBSCRIBE, PSUBSCRIBE or SSUBSCRIBE"
+        )
         body.problems.report(
             "bad-subscription", line.operation.span, f"`{name}` is not a stream", help=help
         )
     elif operation is not None and operation.returns is None:
+        example = "reply" if client.over == "redis" else "json.text"
         body.problems.report(
             "bad-subscription",
             line.operation.span,
             f"`{name}` does not say which part of a message is the written value",
-            help="add a `returns` clause to the operation, such as `returns json.text`",
+            help=f"add a `returns` clause to the operation, such as `returns {example}`",
         )
     return m.Subscribers(
         span=line.span, count=count, client=reference, operation=name, on=on, reconnect=reconnect
@@ -61,7 +65,7 @@ def _line(
 
 
 def _can_stream(client: m.Client, operation: m.Operation) -> bool:
-    if client.over == "websocket":
+    if client.over in ("websocket", "redis"):
         return is_listening(operation)
     if client.over == "grpc" and isinstance(operation.action, m.ProtocolRequest):
         return grpc.may_stream(operation.action)
@@ -69,7 +73,9 @@ def _can_stream(client: m.Client, operation: m.Operation) -> bool:
 
 
 def is_listening(operation: m.Operation) -> bool:
-    """Return whether an operation is a WebSocket subscription."""
+    """Return whether an operation is a subscription of WebSocket or Redis."""
+    if isinstance(operation.action, m.RedisCommand):
+        return redis.subscribes(operation.action)
     method = operation.action.method if isinstance(operation.action, m.HttpCall) else None
     return isinstance(method, m.Constant) and method.value == "LISTEN"
 

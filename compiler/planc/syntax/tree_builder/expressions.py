@@ -214,15 +214,23 @@ class Expressions(BuilderBase):
     index = node(n.Index)
     arguments = sequence
     parameters = sequence
-    list = node_with_items(n.ListLiteral)
     range_of = node(n.Range)
     spread = node(n.Spread)
     unary = node(n.Unary)
     conditional = node(n.Conditional)
     slice = node(n.Slice)
-    tuple_of = node_with_items(n.ListLiteral)
     loop = node_with_items(n.Loop, after=2)
     comprehension = node_with_items(n.Comprehension, after=1)
+
+    def starred(self, span: Span, children: Children) -> n.Starred:
+        return n.Starred(span, children[-1])
+
+    def tuple_of(self, span: Span, children: Children) -> n.ListLiteral | n.SplicedList:
+        if any(isinstance(each, n.Starred) for each in children):
+            return n.SplicedList(span, tuple(children))
+        return n.ListLiteral(span, tuple(children))
+
+    list = tuple_of
 
     def trailing_conditional(self, span: Span, children: Children) -> n.Conditional:
         then, condition, otherwise = children
@@ -263,7 +271,7 @@ class Expressions(BuilderBase):
         return n.Call(span, function, children[0] or ())
 
     def set_literal(self, span: Span, children: Children) -> n.SetLiteral:
-        return n.SetLiteral(span, n.ListLiteral(span, tuple(children)))
+        return n.SetLiteral(span, self.tuple_of(span, children))
 
     set_comprehension = node(n.SetLiteral)
 

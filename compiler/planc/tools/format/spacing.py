@@ -13,6 +13,7 @@ OPERAND_ENDS = SOFT_NAMES | kinds(
 _CALLEES = SOFT_NAMES | kinds("NAME RPAR RSQB TEXT ANY ALL")
 _OPENING = kinds("LPAR LSQB LBRACE _RECORD")
 _CLOSING = kinds("RPAR RSQB RBRACE")
+_BEFORE_ITEM = kinds("LPAR LSQB _RECORD COMMA")
 _AFTER_COUNT = kinds("OF PLUS MINUS STAR SLASH FLOOR MODULO")
 _NO_SPACE_BEFORE = frozenset({"COMMA", "SEMICOLON", "COLON", "RPAR", "RSQB", "DOT", "RANGE"})
 _NO_SPACE_AFTER = frozenset({"LPAR", "LSQB", "DOT", "RANGE"})
@@ -36,6 +37,8 @@ def _needs_space(tokens: Sequence[Token], index: int) -> bool:
     if before.kind == "MINUS" and _is_unary(tokens, index - 1):
         return token.kind == "MINUS"
     if before.kind == "POWER" and (index == 1 or tokens[index - 2].kind in ("_RECORD", "COMMA")):
+        return False
+    if before.kind == "STAR" and (index == 1 or tokens[index - 2].kind in _BEFORE_ITEM):
         return False
     if before.kind == "COLON" and _innermost_bracket(tokens, index) == "LSQB":
         return False

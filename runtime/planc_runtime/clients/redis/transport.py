@@ -5,6 +5,7 @@ A connection error is a definite failure only if the command had not been sent.
 
 import asyncio
 from collections.abc import Callable, Sequence
+from contextlib import ExitStack, closing
 from dataclasses import asdict, replace
 from functools import partial
 from typing import Any, cast
@@ -37,6 +38,9 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.additions import Added
 from planc_vocabulary.products import REDIS
+from planc_vocabulary.protocols import is_redis_subscription
+lazy from planc_runtime.clients.redis.subscription import Subscription
+lazy from planc_runtime.clients.streams import first_message
 
 _Encoder = Callable[[Arguments], bytes | None]
 _REPLY = frozenset({"reply"})
@@ -86,10 +90,9 @@ class RedisTransport:
         if isinstance(first, Exception):
             raise first
         words = _words(operation, scope)
-        try:
-            request = encode_command(words)
-        except ValueError as error:
-            raise Unsendable(str(error)) from error
+        request = _encoded(words)
+        if is_redis_subscription(words[0]):
+            return await self._first_message(endpoint, words, operation, scope)
         if first is None:
             if self._needs_map:
                 await self._discover(endpoint)
@@ -149,27 +152,34 @@ class RedisTransport:
         """Send AUTH on a new connection if `connect` gives a password. Raises NotSent."""
         if self._spec.connect is None or self._logged_in.get(node.node) is connection:
             return
+        try:
+            await self._authenticate(node, connection)
+        except BaseException:
+            # The fast path must not find a connection that is not logged in.
+            self._pool.drop(node)
+            raise
+        self._logged_in[node.node] = connection
+
+    async def _authenticate(self, node: Endpoint, connection: TcpConnection | Subscription) -> None:
+        if self._spec.connect is None:
+            return
         fields = node.names["node"] | asdict(of_product(REDIS, node.env, node.command))
         names = {"node": {**fields, "env": node.env}, "tls": node.names["tls"]}
         try:
             given = self._spec.connect(names)
         except LookupError as missing:
             raise CannotRun(f"`connect` of client {self._spec.name!r}: {missing}") from None
-        if given.get("password"):
-            words = filter(None, ("AUTH", given.get("user"), given["password"]))
-            try:
-                reply: RedisReply = await connection.ask(encode_command(tuple(words)))
-                if reply.error is not None and NO_PASSWORD not in reply.error:
-                    refusal = NotSent(reply.error)
-                    refusal.fields = {"status": reply.error.partition(" ")[0]}
-                    raise refusal
-            except BaseException as error:
-                # The fast path must not find a connection that is not logged in.
-                self._pool.drop(node)
-                if isinstance(error, NoResponse):
-                    raise NotSent(str(error), silence=True) from error
-                raise
-        self._logged_in[node.node] = connection
+        if not given.get("password"):
+            return
+        words = filter(None, ("AUTH", given.get("user"), given["password"]))
+        try:
+            reply: RedisReply = await connection.ask(encode_command(tuple(words)))
+        except NoResponse as error:
+            raise NotSent(str(error), silence=True) from error
+        if reply.error is not None and NO_PASSWORD not in reply.error:
+            refusal = NotSent(reply.error)
+            refusal.fields = {"status": reply.error.partition(" ")[0]}
+            raise refusal
 
     def _error_reply(self, operation: OperationSpec, words: Sequence[Any], error: str) -> Reply:
         reply = self._refused(words, error)
@@ -184,6 +194,55 @@ class RedisTransport:
         outcome = Outcome.FAIL if certain and code not in self._spec.unknown_on else Outcome.UNKNOWN
         fields = {"reply": None, "status": code, "text": error}
         return Reply(outcome, None, error, None, fields, class_of_redis_error(code, outcome))
+
+    # The following methods support subscriptions, each of which has a connection of its own.
+
+    async def subscribe(
+        self, endpoint: Endpoint, operation: OperationSpec, scope: Scope
+    ) -> Subscription:
+        """See `StreamingTransport`."""
+        words = _words(operation, scope)
+        opened = await self._subscribed(endpoint, _encoded(words))
+        if isinstance(opened, Subscription):
+            return opened
+        reply, refusal = self._refused(words, opened), NotSent(opened)
+        refusal.word, refusal.fields = f"stream refused: {opened}", reply.fields
+        refusal.error_class = reply.reply_class
+        raise refusal
+
+    async def _first_message(
+        self, endpoint: Endpoint, words: tuple[Any, ...], operation: OperationSpec, scope: Scope
+    ) -> Reply:
+        opened = await self._subscribed(endpoint, _encoded(words))
+        if isinstance(opened, Subscription):
+            with closing(opened):
+                reply = await first_message(opened, operation, scope)
+        else:
+            reply = self._refused(words, opened)
+        reply.node = (self.asked or endpoint).node
+        return reply
+
+    async def _subscribed(self, node: Endpoint, request: bytes) -> Subscription | str:
+        """Return a confirmed subscription, or the error with which the server has refused it.
+
+        It does not consult the slot map, because a replica serves the channels of its shard too.
+        """
+        redirects = 0
+        while True:
+            self.asked, self.sent = node, False
+            with ExitStack() as unless_confirmed:
+                connection = unless_confirmed.enter_context(closing(Subscription()))
+                await connection.open(replace(node, port=node.port or REDIS.port), self._spec)
+                await self._authenticate(node, connection)
+                self.sent = True
+                if (error := (await connection.ask(request)).error) is None:
+                    unless_confirmed.pop_all()
+                    return connection
+            redirect = self._slots.redirect(error, node)
+            if redirect is None or redirects == _MAX_REDIRECTS:
+                return error
+            _, node = redirect
+            redirects += 1
 
     # The following methods support Redis Cluster.
 
@@ -323,6 +382,15 @@ def _words(operation: OperationSpec, scope: Scope) -> tuple[Any, ...]:
     request = operation.build(scope)
     assert isinstance(request, RedisCommand)
     return request.words
+
+
+def _encoded(words: tuple[Any, ...]) -> bytes:
+    if not words:
+        raise Unsendable("the command is an empty list")  # Redis would never answer it.
+    try:
+        return encode_command(words)
+    except ValueError as error:
+        raise Unsendable(str(error)) from error
 
 
 async def _send_asking(connection: TcpConnection) -> None:

@@ -23,17 +23,16 @@ from planc_runtime.clients.http.redirects import (
 from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.clients.outcome import outcome_of_status
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
-from planc_runtime.clients.streaming.sse_parser import EventParser
-from planc_runtime.clients.streaming.stream_connection import (
-    Inbox,
-    StreamConnection,
+from planc_runtime.clients.streaming.http_streams import (
     message_fields,
     opening_request,
     store_cookies,
     with_cookies,
 )
+from planc_runtime.clients.streaming.sse_parser import EventParser
 from planc_runtime.clients.streams import POSITION, RESUME, first_message
 from planc_runtime.clients.tcp.connection import host_port
+from planc_runtime.clients.tcp.stream_connection import Inbox, StreamConnection
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass

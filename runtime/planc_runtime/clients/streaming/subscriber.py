@@ -17,6 +17,7 @@ from planc_runtime.clients.streams import (
     StreamingTransport,
     is_wanted,
 )
+from planc_runtime.clients.transport import RedirectingTransport, ShardedTransport
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.exchange import Origin
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -50,6 +51,19 @@ class RefusedStream:
     reply_class: ReplyClass | None
 
 
+def allow_redirects(
+    spec: ClientSpec, transport: StreamingTransport, endpoints: Sequence[Endpoint]
+) -> None:
+    """Let a stream follow a redirect to any of these nodes, as the client's requests do."""
+    if isinstance(transport, RedirectingTransport) and spec.route != "each":
+        transport.meet(endpoints)
+
+
+def _asked(transport: StreamingTransport, given: Endpoint) -> Endpoint:
+    """Return the node at which the latest attempt to subscribe has ended."""
+    return (transport.asked if isinstance(transport, ShardedTransport) else None) or given
+
+
 async def open_stream(
     spec: ClientSpec,
     transport: StreamingTransport,
@@ -70,6 +84,7 @@ async def open_stream(
         return RefusedStream("timeout", ReplyClass.TIMEOUT)
     except (NotSent, NoResponse) as error:
         if spec.errors is not None:
+            endpoint = _asked(transport, endpoint)
             reply = Reply(
                 Outcome.FAIL, None, error.word, endpoint.node, {**error.fields}, error.error_class
             )
@@ -95,6 +110,7 @@ class Subscriber:
         """`start` is the index of the first node. It leaves each connection after `lifetime`."""
         self._spec = spec
         self._transport = transport
+        allow_redirects(spec, transport, endpoints)
         self._operation = operation
         self._arguments = arguments
         self._endpoints = endpoints
@@ -154,7 +170,7 @@ class Subscriber:
             if stream is not None or rounds:
                 self.attempted.set()
             if stream is not None:
-                await self._read(stream, endpoint.node)
+                await self._read(stream, _asked(self._transport, endpoint).node)
             await asyncio.sleep(min(_LONGEST_PAUSE, RECONNECT_PAUSE * max(1, rounds)))
 
     def _next_endpoint(self) -> Endpoint:
@@ -177,6 +193,7 @@ class Subscriber:
             clock=self._clock,
             position=position,
         )
+        endpoint = _asked(self._transport, endpoint)
         if isinstance(opened, RefusedStream):
             self.error, self.reachable_since = opened.error, inf
             self._observer.connected(began, endpoint.node, position, self.error, opened.reply_class)

@@ -25,8 +25,7 @@ from planc_runtime.clients.http.parser import join_headers
 from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.clients.spec import ClientSpec, DialogueSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.streaming.dialogue import Dialogue, Unanswered
-from planc_runtime.clients.streaming.stream_connection import (
-    StreamConnection,
+from planc_runtime.clients.streaming.http_streams import (
     message_fields,
     opening_request,
     store_cookies,
@@ -34,6 +33,7 @@ from planc_runtime.clients.streaming.stream_connection import (
 )
 from planc_runtime.clients.streams import RESUME, first_message
 from planc_runtime.clients.tcp.connection import host_port
+from planc_runtime.clients.tcp.stream_connection import StreamConnection
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.exact_json import json_text

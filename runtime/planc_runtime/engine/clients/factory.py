@@ -52,7 +52,7 @@ from planc_runtime.plan.expressions.compiled_expr import compile_expr, compile_u
 from planc_runtime.plan.expressions.compound_expr import Text
 from planc_runtime.plan.expressions.expr import value_of
 from planc_runtime.plan.expressions.status_code_extraction import statuses_in
-from planc_runtime.plan.expressions.written_cells import inserted_value
+from planc_runtime.plan.expressions.written_cells import inserted_items, inserted_value
 from planc_runtime.plan.functions.builtin_functions import reads_cookie, uses_tls
 from planc_runtime.plan.values.excerpts import excerpt
 from planc_runtime.plan.values.scope import Scope
@@ -384,7 +384,8 @@ def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients
                 return _http(action, inner)
             case Redis():
                 words = (inserted_value(word, inner) for word in action.words)
-                return clients.RedisCommand(tuple(words))
+                rest = () if action.rest is None else inserted_items(action.rest, inner)
+                return clients.RedisCommand((*words, *rest))
             case Query(texts=texts):
                 statements = (partial(statement, text, scope) for text in texts)
                 return clients.Queries(tuple(statements))

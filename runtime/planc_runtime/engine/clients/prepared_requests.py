@@ -18,6 +18,7 @@ from planc_runtime.plan.expressions.compiled_expr import (
 from planc_runtime.plan.expressions.compound_expr import Text, deep_value
 from planc_runtime.plan.expressions.expr import Expr
 from planc_runtime.plan.values.scope import Scope, SystemView
+from planc_vocabulary.protocols import is_redis_subscription
 lazy from planc_runtime.clients.redis.protocol import bulk_string
 
 _PLAIN_VALUE = re.compile(r"[-._~0-9A-Za-z]*")
@@ -97,7 +98,13 @@ def _path(path: Any, view: SystemView | None) -> Callable[[Names], str]:
 def redis_encoder(
     action: Redis, parameters: tuple[str, ...]
 ) -> Callable[[Arguments], bytes] | None:
-    """Return an encoder for a Redis command, or None if its expressions cannot be compiled."""
+    """Return an encoder for a Redis command, or None if the command needs the slow path.
+
+    That is so if its expressions cannot be compiled, or if it may be a subscription.
+    """
+    name = action.words[0] if action.words else None
+    if action.rest is not None or not isinstance(name, str) or is_redis_subscription(name):
+        return None
     pieces: list[bytes | Callable[[Arguments], Any]] = [b"*%d\r\n" % len(action.words)]
     compiler = ExprCompiler.of_arguments(parameters)
     try:

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from planc_runtime.clients.connect import transport_of
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.spec import Endpoint
-from planc_runtime.clients.streaming.subscriber import RefusedStream, open_stream
+from planc_runtime.clients.streaming.subscriber import RefusedStream, allow_redirects, open_stream
 from planc_runtime.clients.streams import MessageStream, StreamingTransport
 from planc_runtime.engine.clients.factory import served_by
 from planc_runtime.engine.loads.subscriptions import host_of_subscribers
@@ -122,6 +122,9 @@ class StreamRecovery:
         spec = sender.client_factory.client_spec(stream.group.client)
         operation, transport = spec.operations[stream.group.operation], transport_of(spec)
         assert isinstance(transport, StreamingTransport)
+        cluster = (stream.group.on or stream.workload.on).name
+        members = sender.client_factory.endpoints_of(stream.group.client, cluster)
+        allow_redirects(spec, transport, members)
         arguments = dict(zip(operation.parameters, stream.connection.args, strict=True))
         host = sender.topology.world.host(stream.host)
 

@@ -98,9 +98,11 @@ def _literals(part: Any) -> Iterator[str]:
             return
         case Record(fields=fields) | ComputedRecord(fields=fields) | (Mapping() as fields):
             inner = (*fields, *fields.values())
+        case Redis():
+            inner = (*part.words, part.rest)
         case Http():
             inner = (part.path, part.json, part.body)
-        case Text(pieces=inner) | Items(members=inner) | Query(texts=inner) | Redis(words=inner):
+        case Text(pieces=inner) | Items(members=inner) | Query(texts=inner):
             pass
         case ProtocolRequest(arguments=inner) | (list() | tuple() as inner):
             pass

@@ -59,6 +59,7 @@ class Command:
 @dataclass(frozen=True, eq=False, slots=True)
 class Redis:
     words: tuple[Any, ...]
+    rest: Any = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -169,9 +170,9 @@ def transaction(*operations: str) -> Transaction:
     return Transaction(operations)
 
 
-def redis(*words: Any) -> Redis:
-    """Describe a Redis command, with one argument per word."""
-    return Redis(words)
+def redis(*words: Any, rest: Any = None) -> Redis:
+    """Describe a Redis command, with one argument per word. `rest` is a list of further words."""
+    return Redis(words, rest)
 
 
 def line(text: Any, *, until: Any = None) -> Line:

@@ -11,6 +11,8 @@ from planc_runtime.interfaces.text_conversion import (
 )
 from planc_runtime.plan.expressions.expr import NamedValue, cell_texts_of, value_of
 from planc_runtime.plan.values.cell_texts import as_typed
+from planc_runtime.plan.values.comparisons import with_type
+from planc_runtime.plan.values.evaluation_errors import WrongType
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_formatting import as_text
 from planc_vocabulary.decimals import LongNumber
@@ -48,6 +50,15 @@ def inserted_value(thing: Any, scope: Scope) -> Any:
     """Evaluate what is about to become text. A whole list or record becomes JSON, with `true`."""
     value = value_of(thing, scope)
     return as_typed(value, cell_texts_of(thing, scope)) if isinstance(value, bool) else value
+
+
+def inserted_items(thing: Any, scope: Scope) -> list[Any]:
+    """Evaluate a list, each of whose items is about to become a text of its own."""
+    items = value_of(thing, scope)
+    if not isinstance(items, list | tuple):
+        raise WrongType(f"a command is a list of words, but got {with_type(items)}")
+    typed = as_typed(items, cell_texts_of(thing, scope))
+    return [text if isinstance(e, bool) else e for e, text in zip(items, typed, strict=True)]
 
 
 def inserted_text(thing: Any, scope: Scope) -> str:

@@ -112,6 +112,9 @@ def evaluate(expression, names):
             return "".join(part if type(part) is str else str(value(part)) for part in parts)
         case n.ListLiteral(items=items):
             return flat([value(item) for item in items])
+        case n.SplicedList(items=items):
+            parts = (value(e.value) if isinstance(e, n.Starred) else [value(e)] for e in items)
+            return flat([item for part in parts for item in part])
         case n.Record(fields=fields):
             return {name: value(item) for name, item in fields}
         case n.Range(low=low, high=high):

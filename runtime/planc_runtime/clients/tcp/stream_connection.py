@@ -1,18 +1,12 @@
-"""TCP connection that queues what a server pushes, for server-sent events and WebSocket."""
+"""TCP connection that queues what a server pushes, for the protocols that have streams."""
 
 import asyncio
 from collections import deque
-from collections.abc import Mapping
 from typing import Any
 
 from planc_runtime.clients.errors import NoResponse, NotSent
-from planc_runtime.clients.http.cookies import site_name
-from planc_runtime.clients.http.encoder import InvalidRequest
-from planc_runtime.clients.http.request import HttpRequest
-from planc_runtime.clients.http.urls import is_url
-from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
+from planc_runtime.clients.spec import ClientSpec, Endpoint
 from planc_runtime.clients.tcp.connection import open_connection
-from planc_runtime.interfaces.exact_json import parse_json
 
 
 class Inbox[T]:
@@ -74,32 +68,3 @@ class StreamConnection[T](asyncio.Protocol):
     def connection_lost(self, error: Exception | None) -> None:
         is_classified = isinstance(error, NotSent | NoResponse)
         self.end(error if error and is_classified else NoResponse(str(error or "it was closed")))
-
-
-def opening_request(operation: OperationSpec, scope: Scope) -> HttpRequest:
-    """Return the request that opens a stream. Raises InvalidRequest."""
-    assert operation.build is not None
-    request = operation.build(scope)
-    assert isinstance(request, HttpRequest)
-    if is_url(request.path):
-        raise InvalidRequest("a stream takes a path on the node, not a URL")
-    return request
-
-
-def with_cookies(request: HttpRequest, spec: ClientSpec, endpoint: Endpoint) -> HttpRequest:
-    if spec.jar is None:
-        return request
-    return spec.jar.added_to(request, spec.headers, secure=endpoint.tls is not None)
-
-
-def store_cookies(headers: Mapping[str, str], request: HttpRequest, spec: ClientSpec) -> None:
-    if spec.jar is not None:
-        spec.jar.store(headers, request.path, site=site_name(spec.headers))
-
-
-def message_fields(text: str) -> dict[str, Any]:
-    """Return `text` and `json` of a message. `json` is None if the message is not JSON."""
-    try:
-        return {"text": text, "json": parse_json(text)}
-    except ValueError, RecursionError:
-        return {"text": text, "json": None}
