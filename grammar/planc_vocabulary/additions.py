@@ -14,6 +14,7 @@ from planc_vocabulary.final_read_properties import (
     NEED_FINAL_READS_OF_EACH_NODE,
     OF_REAL_TIME,
 )
+from planc_vocabulary.operation_verbs import OWNERS
 from planc_vocabulary.phrases import plural
 from planc_vocabulary.scenario_facts import Facts, Feature
 from planc_vocabulary.scenario_runs import Run, has_sides, runs_for
@@ -28,6 +29,7 @@ class Added(StrEnum):
     PROBE_READ = "probe read"
     DEQUEUE = "final dequeue"
     POLL = "poll"
+    OWNER_LOOKUP = "owner lookup"
     DUPLICATE = "duplicate"
     RESTART_PROBE = "restart probe"
     RECOVERY_PROBE = "recovery probe"
@@ -155,6 +157,12 @@ ADDITIONS = (
         lambda f, s: (
             bool(f.workloads and f.faults) or Run.STRESS in runs_for(f, stress=s.may_stress)
         ),
+    ),
+    Addition(
+        Added.OWNER_LOOKUP,
+        "if a cluster may be sharded, the requests that show which nodes own a key",
+        lambda _, s: not {"read", OWNERS}.isdisjoint(s.verbs),
+        is_routine=True,
     ),
     Addition(
         Added.READY_PROBE,

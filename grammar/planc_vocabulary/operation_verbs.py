@@ -22,6 +22,8 @@ class Verb:
 
 LOCAL_READ = "local_read"
 """The name of the read that a node answers from its own copy. Only final reads send it."""
+OWNERS = "owners"
+"""The name of the operation that returns the nodes of a key's shard. No load sends it by itself."""
 
 VERBS: dict[str, Verb] = {
     verb.name: verb

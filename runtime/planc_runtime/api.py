@@ -170,6 +170,7 @@ from planc_runtime.plan.functions.builtin_functions import metric as metric
 from planc_runtime.plan.functions.builtin_functions import min_ as min_
 from planc_runtime.plan.functions.builtin_functions import node_field as node_field
 from planc_runtime.plan.functions.builtin_functions import open_files as open_files
+from planc_runtime.plan.functions.builtin_functions import owners as owners
 from planc_runtime.plan.functions.builtin_functions import page_values as page_values
 from planc_runtime.plan.functions.builtin_functions import peers as peers
 from planc_runtime.plan.functions.builtin_functions import role as role

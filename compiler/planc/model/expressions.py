@@ -30,6 +30,7 @@ ReferenceKind = Literal[
 """The kind of thing that a name refers to."""
 ON_CLUSTER, ON_NODES = "on a cluster", "on nodes"
 AS_FIELD = "as a field"
+_NODES_FIRST = ("changed", "owners")
 ITEM_FUNCTIONS = ("all", "any", "count")
 """The functions that accept a condition on each item of a list."""
 
@@ -110,6 +111,13 @@ class Apply(TypedExpression):
     """`ON_CLUSTER` or `ON_NODES` for the `url` made of the `on` of a request with a path, and
     `AS_FIELD` for `n1.memory`.
     """
+
+    @property
+    def population(self) -> Expression | None:
+        """The argument from whose nodes a selector chooses."""
+        if not self.arguments:
+            return None
+        return self.arguments[0 if self.function in _NODES_FIRST else -1]
 
     @property
     def item_condition(self) -> Operator | None:

@@ -47,7 +47,7 @@ def _of_target(target: Expression) -> set[str] | None:
             return {target.name}
         case Apply(function="group" | "joined"):
             return _union(map(_of_target, target.arguments))
-        case Apply(arguments=(*_, population)):
+        case Apply(population=population) if population is not None:
             return _of_target(population)
     return None
 

@@ -63,6 +63,10 @@ cluster store {
   nodes 3 of raft_kv
 }
 
+client directory on port http {
+  owners(k) GET "/status" returns json.members
+}
+
 workload traffic on store {
   client  kv
   clients 2

@@ -354,8 +354,8 @@ class NameResolver:
                 return self.service_of(target)
             case m.Comprehension(item=item, type="nodes"):
                 return self.services(item)
-            case m.Apply(arguments=(*_, nodes), type="nodes") | m.Element(value=nodes):
-                return self.services(nodes) if target.type == "nodes" else []
+            case m.Apply(population=nodes, type="nodes") | m.Element(value=nodes):
+                return self.services(nodes) if nodes and target.type == "nodes" else []
         cluster = self.cluster(target)
         keys = [member.service.key for member in cluster.members] if cluster else []
         if not all(map(self.is_complete, keys)):

@@ -61,8 +61,8 @@ def _typed_operands(expression: m.Expression) -> tuple[m.Expression, ...]:
     match expression:
         case m.Apply(function="node"):
             return ()
-        case m.Apply(arguments=(*_, last)) if expression.type == "nodes":
-            return _typed_operands(last)
+        case m.Apply(population=nodes, type="nodes") if nodes is not None:
+            return _typed_operands(nodes)
         case m.Interval(low=low, high=high):
             return (low, high)
         case m.Spread(center=center, spread=spread):

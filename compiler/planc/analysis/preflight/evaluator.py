@@ -248,7 +248,7 @@ class Evaluator:
             return UNKNOWN
         if function in BUILTINS:
             return call_builtin(BUILTINS[function], arguments)
-        target = arguments[0 if function == "changed" else -1]
+        target = arguments[0 if apply.population is apply.arguments[0] else -1]
         if function == "node":
             return self._named(target, apply)
         if apply.type == "nodes" and target is DATA:

@@ -28,7 +28,7 @@ def select_nodes(findings: Findings, apply: m.Apply, first: Value, nodes: Nodes)
             if removed is None or not removed.exact:
                 return Nodes(nodes.members, exact=False)
             return nodes.where(lambda node: node not in removed.members)
-        case "running" | "minority" | "majority" | "changed":
+        case "running" | "minority" | "majority" | "changed" | "owners":
             return nodes.some()
         case "leader" | "leaders" | "followers":
             return _nodes_in_role(findings, apply, nodes)

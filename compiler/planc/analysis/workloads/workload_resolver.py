@@ -15,7 +15,7 @@ from planc.analysis.workloads.subscriber_resolver import check_writes, is_listen
 from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc_vocabulary.operation_semantics import GENERATED_ROLES, parse_meaning
-from planc_vocabulary.operation_verbs import LOCAL_READ, STEPS, VERBS, canonical_verb
+from planc_vocabulary.operation_verbs import LOCAL_READ, OWNERS, STEPS, VERBS, canonical_verb
 from planc_vocabulary.protocols import get_protocol
 lazy from planc.analysis.workloads.generator_source_resolver import resolve_value_source
 lazy from planc.analysis.workloads.suite_resolver import suite
@@ -243,7 +243,7 @@ class _WorkloadResolver:
     def default_mix(
         self, client: m.Reference | None, cluster: m.Reference | None
     ) -> tuple[tuple[str, float], ...]:
-        """Return the default mix, without streams, steps of flows, set-up calls and local reads."""
+        """Return the default mix, without streams, steps of flows, set-up calls and lookups."""
         model = self.resolver.names.model(client.key) if client else None
         if not isinstance(model, m.Client):
             return ()
@@ -253,6 +253,9 @@ class _WorkloadResolver:
         left_out |= self.set_up_calls(model, cluster) if cluster else set()
         if len(model.operations) > 1:
             left_out |= {op.name for op in model.operations if op.name == LOCAL_READ}
+            left_out |= {
+                e.name for e in model.operations if (e.name, len(e.parameters)) == (OWNERS, 1)
+            }
         if model.over != "sql" and not left_out:
             return ()
         operation_names = [

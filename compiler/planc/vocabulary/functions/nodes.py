@@ -28,6 +28,18 @@ DEFINITIONS = (
         needs="world",
     ),
     FunctionDefinition(
+        "owners(C, KEY)",
+        ("nodes", "any"),
+        "nodes",
+        "Returns the nodes of [a key's shard](shards.md): its primary and its replicas.",
+        """
+        let primary = leader(owners(store, "a"))
+        expect primary not in store - owners(store, "a")
+        """,
+        needs="world",
+        fetches=True,
+    ),
+    FunctionDefinition(
         "minority(C)",
         ("nodes",),
         "nodes",

@@ -193,7 +193,7 @@ class ClientFactory:
         served = (
             node for nodes in self.topology.clusters.values() for node in served_by(client, nodes)
         )
-        if client.over == "redis" and any(_enables_redis_cluster(node.service) for node in served):
+        if client.over == "redis" and any(enables_redis_cluster(node.service) for node in served):
             return partial(RedisTransport, cluster=True)
         return None
 
@@ -318,7 +318,7 @@ def _settings(node: ClusterNode) -> dict[str, Any]:
     return found | {"env": environment_of(launch), "params": params, "command": command_of(launch)}
 
 
-def _enables_redis_cluster(service: Service) -> bool:
+def enables_redis_cluster(service: Service) -> bool:
     """Return whether a service runs Redis Cluster. Other servers are not sent CLUSTER SLOTS."""
     texts = (service.command, *service.files.values())
     pieces = (

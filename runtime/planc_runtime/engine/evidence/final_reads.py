@@ -25,11 +25,11 @@ from planc_runtime.engine.evidence.key_reader import (
     Lag,
     Probe,
     RetryTime,
-    keyed_read,
 )
 from planc_runtime.engine.loads.key_reservation_policy import (
     ReservedKeys,
     is_reserved,
+    keyed_read,
     operation_of,
     sends,
 )

@@ -15,6 +15,8 @@ from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_fo
 from planc_runtime.engine.clients.probe_recording import ProbeSession
 from planc_runtime.engine.clients.routes import Route
 from planc_runtime.engine.loads.key_reservation_policy import (
+    keyed_read,
+    local_read_of,
     operation_of,
 )
 from planc_runtime.engine.overload.patience import PATIENCE
@@ -39,7 +41,7 @@ from planc_runtime.plan.declarations.entities import Client, Operation
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import ClusterTag
-from planc_vocabulary.operation_verbs import LOCAL_READ, STEPS
+from planc_vocabulary.operation_verbs import STEPS
 lazy from planc_runtime.checkers.transactions.transaction_parser import read_result
 
 RECOVERY_TIMEOUT = 15.0
@@ -123,11 +125,7 @@ class KeyReader:
 
     @property
     def local_read(self) -> Operation | None:
-        """The read that a node answers from its own copy, if it can stand for the usual one."""
-        local = self.client.operations.get(LOCAL_READ)
-        if local is None or len(local.parameters) != len(self.read_operation.parameters):
-            return None
-        return local if local.meaning.verb == "read" else None
+        return local_read_of(self.client, self.read_operation)
 
     @property
     def has_separate_local_read(self) -> bool:
@@ -442,8 +440,3 @@ def _as_reply_to_read(reply: Reply) -> Reply:
 
 def _is_unread(read: Recorded) -> bool:
     return read.outcome is not Outcome.OK and read.reply_class not in KEY_MISSING
-
-
-def keyed_read(client: Client) -> Operation | None:
-    read = operation_of(client, "read")
-    return read if read is not None and len(read.parameters) == 1 else None

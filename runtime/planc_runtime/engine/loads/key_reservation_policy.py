@@ -130,6 +130,19 @@ def operation_of(client: Client, verb: SoughtVerb) -> Operation | None:
     return min(found, key=lambda each: (each.name != verb, each.name == LOCAL_READ), default=None)
 
 
+def keyed_read(client: Client) -> Operation | None:
+    read = operation_of(client, "read")
+    return read if read is not None and len(read.parameters) == 1 else None
+
+
+def local_read_of(client: Client, usual: Operation) -> Operation | None:
+    """Return the read that a node answers from its own copy, if it can stand for the usual one."""
+    local = client.operations.get(LOCAL_READ)
+    if local is None or len(local.parameters) != len(usual.parameters):
+        return None
+    return local if local.meaning.verb == "read" else None
+
+
 def _sends_tokens(spec: LoadSpec) -> bool:
     """Return whether a load acquires or uses fencing tokens."""
     meanings = [spec.operations[name].meaning for name in spec.mix]

@@ -108,6 +108,22 @@ class NodeFacts(Fact):
 
 
 @dataclass(frozen=True, slots=True)
+class KeyOwners(Fact):
+    """The nodes that were found to own some keys, since the facts before this one."""
+
+    number: int
+    cluster: str
+    """The cluster to which the requests for the keys go."""
+    nodes: tuple[str, ...]
+    """Their display names."""
+    keys: tuple[str, ...]
+
+    @property
+    def key(self) -> Hashable:
+        return self.number
+
+
+@dataclass(frozen=True, slots=True)
 class ClusterLinks(Fact):
     pairs: tuple[tuple[str, str], ...] = ()
     """The first cluster of each uses the second."""

@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Hashable, Sequence
 from dataclasses import replace
+from functools import cached_property
 from typing import Any
 
 from planc_runtime.clients.error_samples import ErrorSamples
@@ -13,6 +14,7 @@ from planc_runtime.engine.record.facts import (
     ClusterLinks,
     Fact,
     FaultFacts,
+    KeyOwners,
     LoadFacts,
     Mark,
     NodeFacts,
@@ -23,6 +25,7 @@ from planc_runtime.engine.record.facts import (
 )
 from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.history.windows import Timeline
+lazy from planc_runtime.checkers.shards import Shards
 
 
 class RunRecord:
@@ -44,6 +47,8 @@ class RunRecord:
         self.entries.append(entry)
         if isinstance(entry, Fact):
             self._facts[type(entry)][entry.key] = entry
+            if isinstance(entry, KeyOwners):
+                self.shards.add(entry.cluster, entry.nodes, entry.keys)
             return
         self._by_kind[type(entry)].append(entry)
         if isinstance(entry, Gathered):
@@ -81,6 +86,10 @@ class RunRecord:
     def _latest[F: Fact](self, default: F) -> F:
         found: F = self._facts[type(default)].get(None, default)
         return found
+
+    @cached_property
+    def shards(self) -> Shards:
+        return Shards()
 
     @property
     def rules(self) -> Rules:

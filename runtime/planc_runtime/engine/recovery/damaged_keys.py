@@ -7,7 +7,7 @@ from math import inf
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.clients.answers import Answer, answer_of
-from planc_runtime.engine.evidence.key_reader import keyed_read
+from planc_runtime.engine.loads.key_reservation_policy import keyed_read
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, is_served
 from planc_runtime.engine.recovery.tolerance import FEWEST, MOST, Tolerance
 from planc_runtime.history.history import History

@@ -441,7 +441,7 @@ class StepRunner:
             await self._context.refresh(expectation)
         else:
             await self.starting.wait_for(expectation)
-        await self._builder.log_checks.wait_for_output(expectation)
+        await self._builder.log_checks.prepare(expectation)
         is_awaited = isinstance(expectation, Appears | Agrees)
         bound = number(expectation.within, self._context.scope()) if is_awaited else 0.0
         self._context.allow_time(bound)

@@ -46,6 +46,12 @@ class LogChecks:
     phases: RunPhases
     log_timestamps: LogTimestamps
 
+    async def prepare(self, expectation: Any) -> None:
+        """Fetch the nodes whose logs an expectation reads, and wait for their output."""
+        checks = (e for e in subexpressions(expectation) if isinstance(e, NoLogLine | Reached))
+        await self.context.fetch(*(each.target for each in checks))
+        await self.wait_for_output(expectation)
+
     async def wait_for_output(self, expectation: Any) -> None:
         """Let the lines that real nodes are writing arrive, if an expectation reads a log."""
         if not traits_of(self.topology.world.name).simulated and any(

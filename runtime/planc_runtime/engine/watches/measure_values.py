@@ -64,6 +64,7 @@ class MeasureValues:
     async def _quantity(self, wanted: Measure, scope: Scope) -> Quantity:
         if not wanted.is_watched:
             return await self._taken(wanted, scope)
+        await wanted.fetch_nodes(scope)
         if LAST_LOOK in scope.names:
             return Recent(wanted.describe(), await self._seen(wanted, scope))
         self._forget_old_results()
@@ -100,6 +101,7 @@ class MeasureValues:
     async def measured(self, wanted: Measure, window: Window | None, scope: Scope) -> Measured:
         """Return the facts of a measure. Its own window takes precedence. Raises Missing."""
         self.recent.mark_forgotten_keys(self.fact_collector.oplog.history.operations)
+        await wanted.fetch_nodes(scope)
         readings = metric = None
         if wanted.metric is not None:
             metric = await self._metric(wanted, scope)

@@ -19,6 +19,7 @@ from planc_runtime.plan.statements.actions import Action
 from planc_runtime.plan.values.nodeset import NodeSet
 from planc_runtime.plan.values.scope import Scope
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names
+from planc_vocabulary.operation_verbs import OWNERS
 
 
 @dataclass(frozen=True, slots=True)
@@ -293,6 +294,10 @@ class Client:
     """The command of the long-lived program that performs the operations of a client over exec."""
     has_sessions: bool = False
     """Whether `lease` is the timeout of a session, to which the locks belong."""
+
+    @property
+    def declares_owners(self) -> bool:
+        return OWNERS in self.operations and len(self.operations[OWNERS].parameters) == 1
 
     def operations_within(self, name: str) -> list[str]:
         """Return the name of an operation, followed by those that it calls if it is a flow."""

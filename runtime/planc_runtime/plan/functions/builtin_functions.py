@@ -602,6 +602,11 @@ def leader_changes(target: Any) -> Expr:
     return Probe("leader_changes", (AsNodes(target),))
 
 
+def owners(target: Any, key: Any) -> Expr:
+    """Select the nodes of a key's shard: its primary and its replicas."""
+    return Probe("owners", (AsNodes(target), key))
+
+
 def open_files(target: Any) -> Expr:
     """Return how many files and sockets a node has open."""
     return Probe("open_files", (AsNodes(target),))

@@ -21,6 +21,7 @@ from planc_runtime.plan.expressions.expr import (
     NamedValue,
     describe,
     only_expressions,
+    prefetch,
     subexpressions,
     value_of,
 )
@@ -200,6 +201,11 @@ class Measure(AsyncExpr, RunExpectation):
     @property
     def query(self) -> tuple[str, tuple[Any, ...]]:
         return "measure", ()
+
+    async def fetch_nodes(self, scope: Scope) -> None:
+        """Fetch what its nodes depend on, such as the owners of a key."""
+        for nodes in (self.target, self.nodes):
+            await prefetch(nodes, scope)
 
     async def read(self, scope: Scope) -> Any:
         try:

@@ -25,6 +25,7 @@ from planc.tools.diff.normalization.canonical_form import Form
 from planc.tools.diff.revisions.declaration_usage import DeclarationUsage
 from planc_vocabulary.operation_verbs import (
     LOCAL_READ,
+    OWNERS,
     PERSISTENT_VERBS,
     PUBLISHING_VERBS,
     VERBS,
@@ -153,6 +154,8 @@ def _unnamed_use(differ: Differ, old: m.Client, operation: m.Operation) -> str:
     """Say how an existing scenario may use an operation that no line names, or return ""."""
     usage, meaning = DeclarationUsage(differ.old), meaning_of(operation)
     verb, is_keyless = meaning.verb, "key" not in meaning.roles
+    if operation.name == OWNERS:
+        return "it decides which nodes must have a key"
     for load in differ.old.declarations.values():
         if isinstance(load, m.Workload) and load.client.key == old.key and usage.of(load.key):
             if not load.mix:
