@@ -28,6 +28,17 @@ _PUBLISHING = Case(
 _FORGETS_KEYS = Case(behaviour="loses_data", clients=12, keys=2000, faults=_CRASH_N1, seed=660)
 _ONE_COUNTER = Defect("resets", "increment", key=0, since="restart")
 _ONE_KEY = Defect("500", "read", key=0, since="restart")
+_HANGING_KEY = replace(_ONE_KEY, effect="hangs")
+_HELD_KEY = Case(
+    systems.REPLICAS,
+    "flow",
+    defect=Defect("503", "write", key=0, since="restart"),
+    clients=12,
+    seconds=8,
+    faults=("at 2s crash n2 for 500ms",),
+    after=("expect history is replicas-equal",),
+    seed=992,
+)
 _QUEUE = Case(systems.QUEUE, defect=Defect("500", "enqueue", since="restart"), faults=_CRASH_N1)
 
 
@@ -74,6 +85,18 @@ FORMER = (
         "one-key-takes-no-change",
         Case(systems.COUNTER, "flow", gateways=3, defect=_ONE_COUNTER, faults=_CRASH_N1, seed=801),
         gateways=1,
+    ),
+    _pair(
+        "moved-defect",
+        "the-reads-of-one-key-hang",
+        Case(gateways=1, defect=_HANGING_KEY, seconds=8, faults=_CRASH_N1, seed=647),
+        gateways=3,
+    ),
+    _pair(
+        "moved-defect",
+        "planc-holds-the-key-that-takes-no-change",
+        _HELD_KEY,
+        defect=replace(_HELD_KEY.defect, key=2),
     ),
     _pair(
         "moved-defect",

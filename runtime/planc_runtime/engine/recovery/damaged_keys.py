@@ -14,7 +14,7 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, kind_of, verb_of
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import KEY_MISSING
+from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.declarations.entities import Workload
 
 _FINAL = "final_read"
@@ -23,7 +23,7 @@ _Reads = Sequence[Operation]
 
 
 def damaged_keys(history: History, ending: LoadEnding) -> list[Suspect]:
-    """Return the reads of each key whose last reads got an error, the latest key first.
+    """Return the reads of each key whose last reads have failed, the latest key first.
 
     Each node that must serve reads by itself must serve those of every key.
     """
@@ -32,7 +32,7 @@ def damaged_keys(history: History, ending: LoadEnding) -> list[Suspect]:
         return []
     history, names = history.without_probes(), (read.name, _FINAL)
     late = (o for o in history if o.f in names and o.invoked >= ending.recent)
-    if not any(_is_error(workload, o, read.name) for o in late):
+    if not any(_is_error(workload, o, read.name) or _has_timed_out(o) for o in late):
         return []
     by_key: dict[Hashable, list[Operation]] = defaultdict(list)
     for each in history.of_workload(workload.name):
@@ -76,7 +76,7 @@ def _latest_first(keys: Iterable[Suspect]) -> list[Suspect]:
 
 
 def _damaged(reads: Suspect, keys: Sequence[_Reads], since: float) -> Iterator[Suspect]:
-    """Yield the part of some reads for each key whose last reads since a time got an error."""
+    """Yield the part of some reads for each key whose last reads since a time have failed."""
     usual = reads.tolerance
     tolerance = usual if usual.errors else Tolerance(FEWEST)
     serves_at = inf if usual.errors else _first_service(reads, since)
@@ -84,13 +84,19 @@ def _damaged(reads: Suspect, keys: Sequence[_Reads], since: float) -> Iterator[S
         late = [o for o in of_key if o.invoked >= since]
         # An earlier error counts if it is unusual, and came when the store served other keys.
         decisive = [*late[-1:], *(o for o in late[-FEWEST:] if o.invoked > serves_at)]
-        if any(_is_error(reads.workload, o) for o in decisive):
+        # Until the store serves other keys, a timeout says nothing about this one.
+        hangs = any(_has_timed_out(o) and o.invoked > serves_at for o in decisive)
+        if hangs or any(_is_error(reads.workload, o) for o in decisive):
             yield replace(reads, requests=late, tolerance=tolerance, is_of_key=True)
 
 
 def _first_service(reads: Suspect, since: float) -> float:
     served = (o for o in reads.requests if o.invoked >= since and is_served(reads.workload, o))
     return min((o.invoked for o in served), default=inf)
+
+
+def _has_timed_out(request: Operation) -> bool:
+    return request.reply_class is ReplyClass.TIMEOUT
 
 
 def _is_error(workload: Workload, request: Operation, name: str = "") -> bool:

@@ -9,7 +9,6 @@ from dataclasses import dataclass, replace
 
 from planc_runtime.engine.clients.answers import (
     Answer,
-    answer_to,
     depends_on_state,
     is_read_only,
     may_block,
@@ -236,9 +235,10 @@ class LastingErrors:
         yield from found
         yield from self._on_probation(self._samples(proven, ending, others_work=works), ending)
         yield from self._unproven(proven, ending, others_work=works)
-        history, client = self.oplog.history, ending.workload.client
-        late = (answer_to(client, o) for o in history if o.invoked >= ending.recent)
-        keys = damaged_keys(history, ending) if Answer.ERROR in late else []
+        history = self.oplog.history
+        late = (o for o in history if o.invoked >= ending.recent)
+        has_failures = not all(is_served(ending.workload, each) for each in late)
+        keys = damaged_keys(history, ending) if has_failures else []
         # No fault is to blame for a key if the read has failed for all keys from the start.
         broken = {each.operation for each in operations if ending.has_always_failed(each)}
         keys = [each for each in keys if each.operation not in broken]
@@ -249,15 +249,12 @@ class LastingErrors:
     def _unwritable(
         self, proven: Sequence[Suspect], ending: LoadEnding, *, others_work: bool
     ) -> Iterator[Suspect]:
-        workload, healed = ending.workload, ending.healing.healed_at
         for whole in proven:
-            if all(is_served(workload, o) for o in whole.requests if o.invoked >= healed):
-                continue
-            # A duplicate of a change may get an error from a healthy service.
-            if not self.probes.sender.has_new_arguments(whole):
-                continue
             keys = list(unwritable_keys(whole, ending))
-            if keys and not self._is_excused(whole, ending, others_work=others_work):
+            # A duplicate of a change may get an error from a healthy service.
+            if not (keys and self.probes.sender.has_new_arguments(whole)):
+                continue
+            if not self._is_excused(whole, ending, others_work=others_work):
                 yield from keys
 
     def _on_probation(self, suspects: Iterable[Suspect], ending: LoadEnding) -> Iterator[Suspect]:

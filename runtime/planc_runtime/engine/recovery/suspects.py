@@ -277,7 +277,7 @@ class LoadEnding:
 
     def by_faulted_node(self, whole: Suspect) -> Iterator[Suspect]:
         """Yield the requests to each target of a fault that was serving an operation until then."""
-        hit = self._targets()
+        hit = self.targets()
         for each in self._by_node(whole):
             last = self.before_faults(each.requests)[-1]
             if each.nodes[0] in hit and is_served(self.workload, last):
@@ -296,7 +296,7 @@ class LoadEnding:
             return
         asked = {o.node for each in self.by_operation.values() for o in self.before_faults(each)}
         serving = self._serving([*before, *later])
-        for node in (each for each in self._targets() if each.name not in asked):
+        for node in (each for each in self.targets() if each.name not in asked):
             sent = [each for each in whole.requests if node.received(each)]
             own = Suspect(
                 self.workload, whole.operation, [node], sent or whole.requests, whole.tolerance
@@ -311,11 +311,12 @@ class LoadEnding:
 
     def undisturbed(self, requests: Sequence[Operation]) -> tuple[list[Operation], list[Operation]]:
         """Return the requests before the faults, and those after the heal to nodes without one."""
-        hit, healed = {each.name for each in self._targets()}, self.healing.healed_at
+        hit, healed = {each.name for each in self.targets()}, self.healing.healed_at
         later = [o for o in requests if o.invoked >= healed and o.node not in hit]
         return self.before_faults(requests), later
 
-    def _targets(self) -> list[ClusterNode]:
+    def targets(self) -> list[ClusterNode]:
+        """Return those of its nodes that a fault has hit."""
         hit = {node.machine for fault in self.healing.faults for node in fault.nodes}
         return [each for each in self.nodes if each.machine in hit]
 

@@ -8,15 +8,21 @@ from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.engine.clients.answers import Answer, answer_to, is_read_only, may_block
+from planc_runtime.engine.clients.answers import (
+    Answer,
+    answer_to,
+    depends_on_state,
+    is_read_only,
+    may_block,
+)
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, is_served
-from planc_runtime.engine.recovery.tolerance import FEWEST, MOST, Tolerance
+from planc_runtime.engine.recovery.tolerance import FEWEST, MOST, ONE_SUCCESS, Tolerance
 from planc_runtime.history.operation import Operation
 from planc_vocabulary.operation_verbs import VERBS
 
 
 def unwritable_keys(whole: Suspect, ending: LoadEnding) -> Iterator[Suspect]:
-    """Yield the requests of a change for each key whose last one failed after the heal.
+    """Yield the requests of a change for each key that has not taken one since the heal.
 
     Each node that must serve the change by itself must serve it for every key.
     """
@@ -25,6 +31,7 @@ def unwritable_keys(whole: Suspect, ending: LoadEnding) -> Iterator[Suspect]:
     if is_read_only(client, name) or meaning.key is None:
         return
     usable = _usable_keys(whole, ending)
+    busy = usable & _busy_keys(whole, ending)
     # The state of one key may explain its refusals, as with an account that is empty.
     may_be_refused = meaning.verb not in VERBS or bool(whole.tolerance.errors)
     for part in (whole, *ending.by_node(whole)):
@@ -33,11 +40,27 @@ def unwritable_keys(whole: Suspect, ending: LoadEnding) -> Iterator[Suspect]:
         if not any(is_served(whole.workload, each) for each in since):
             continue
         tolerance = part.tolerance if part.tolerance.errors else Tolerance(FEWEST)
-        of_keys = (sent for key, sent in _by_key(since).items() if key in usable)
-        failing = [sent for sent in of_keys if _has_failed(whole, sent[-1])]
-        for sent in failing[-MOST:]:
-            own = replace(part, requests=sent, tolerance=tolerance, may_be_refused=may_be_refused)
-            yield replace(own, is_of_key=True, needs_new_values=True)
+        of_keys = _by_key(since)
+        of_key = replace(part, may_be_refused=may_be_refused, is_of_key=True, needs_new_values=True)
+        failing = [e for key, e in of_keys.items() if key in usable and _has_failed(whole, e[-1])]
+        yield from (replace(of_key, requests=e, tolerance=tolerance) for e in failing[-MOST:])
+        if part is whole or part.nodes[0] in ending.targets():
+            # A node may hold only some of the keys.
+            own = _by_key([each for each in ending.before_faults(part.requests) if each.succeeded])
+            unseen = [e for key, e in own.items() if key in busy and key not in of_keys]
+            yield from (replace(of_key, requests=e, tolerance=ONE_SUCCESS) for e in unseen[:MOST])
+
+
+def _busy_keys(whole: Suspect, ending: LoadEnding) -> set[Hashable]:
+    """Return the keys that took several changes before the faults, and must take any further one.
+
+    The load may not come back to such a key, because planc holds the writes of one that lags.
+    """
+    client, name = whole.workload.client, whole.operation
+    if client.operations[name].meaning.verb not in VERBS or depends_on_state(client, name):
+        return set()
+    changed = _by_key([each for each in ending.before_faults(whole.requests) if each.succeeded])
+    return {key for key, sent in changed.items() if len(sent) >= FEWEST}
 
 
 def _usable_keys(whole: Suspect, ending: LoadEnding) -> set[Hashable]:
