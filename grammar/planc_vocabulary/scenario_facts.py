@@ -44,7 +44,7 @@ class Feature(StrEnum):
     AIMED_LOAD = "aimed load"
     """A function that steers the loads, such as `writes_held`."""
     WATCHED_MEASURE = "watched measure"
-    """A measure in a condition that is evaluated while a load runs."""
+    """A measure, or the requests of a workload, in a line that is evaluated while a load runs."""
     STEP_LATENCY = "step latency"
     """The field `latency` of a result."""
     EXPECTS_ERRORS = "expects errors"

@@ -76,6 +76,8 @@ def _facts_in(plan: m.Plan, parts: list[m.Part]) -> Facts:
         features |= {Feature.EXPECTATION, Feature.HOST_PROGRAM}
     if any(_runs_on_host(plan, each) for each in (*parts, *workloads)):
         features.add(Feature.HOST_PROGRAM)
+    if any(_watches_requests(plan, each) for each in parts):
+        features.add(Feature.WATCHED_MEASURE)
     properties = frozenset(each.property for each in parts if isinstance(each, m.ExpectHistory))
     return Facts(
         frozenset(features),
@@ -86,6 +88,14 @@ def _facts_in(plan: m.Plan, parts: list[m.Part]) -> Facts:
         failing=frozenset(_failing_requests(parts)),
         delivery_limit=max(map(_delivery_limit, parts)),
     )
+
+
+def _watches_requests(plan: m.Plan, part: m.Part) -> bool:
+    """Return whether a statement may read the requests of a workload while that runs."""
+    if not isinstance(part, m.Run | m.Together | m.Always | m.Never | m.Abort):
+        return False
+    parts = m.walk_scenario(plan, part)
+    return any(isinstance(each, m.Apply) and each.function == "requests_of" for each in parts)
 
 
 def with_sent_operations(plan: m.Plan, scenario: m.Scenario) -> list[m.Part]:

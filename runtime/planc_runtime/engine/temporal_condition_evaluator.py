@@ -10,7 +10,7 @@ import contextlib
 import contextvars
 import itertools
 import math
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -48,7 +48,7 @@ from planc_runtime.interfaces.exchange import QuotingError, RequestFailed
 from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.expressions.expr import AsyncExpr, Qualified, describe, subexpressions
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.statements.expectations import LAST_LOOK, judges_load
+from planc_runtime.plan.statements.expectations import AWAITS_PROGRESS, LAST_LOOK, judges_load
 from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
 from planc_runtime.results.summary import PartSummary, Reason
 from planc_vocabulary.result_kinds import ResultKind
@@ -62,7 +62,10 @@ lazy from planc_runtime.engine.monitor.condition_observation_coverage import (
 )
 lazy from planc_runtime.engine.monitor.role_readings import describe_roles
 lazy from planc_runtime.plan.expressions.empty_lists import checked_nothing, has_quantifier
-lazy from planc_runtime.plan.statements.load_conditions import reads_only_requests
+lazy from planc_runtime.plan.statements.load_conditions import (
+    only_counts_requests,
+    reads_only_requests,
+)
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
@@ -70,6 +73,11 @@ if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a
 _CALL_RETRY_INTERVAL = 0.1
 """Seconds between two attempts of a call."""
 _LONGEST_BACKOFF = 0.5
+_PROGRESS_STEP, _SHORTEST_PAUSE = 0.01, 0.001
+"""A wait for a number of requests looks again after this share of the time since its run began.
+
+A short load can end between two polls. This misses the number by about 1%, at any rate.
+"""
 _PASS = Quiet(True, shows_values=True)
 
 OnMiss = Callable[[Sample], None] | None
@@ -182,6 +190,7 @@ class Conditions:
         last = await sample_condition(condition, context, self.observations, since, quiet)
         if last.holds and not was_false:
             return clock() - polled, last
+        follows_progress = _follows_progress(condition)
         while not last.holds:
             was_false = was_false or last.holds is False
             had_items = had_items or last.sees_items
@@ -190,6 +199,9 @@ class Conditions:
                 if quiet is not None:
                     last = await sample_condition(condition, context, self.observations, since)
                 return None, last
+            if follows_progress:
+                since_start = clock() - context.origin()
+                remaining = min(remaining, max(_SHORTEST_PAUSE, _PROGRESS_STEP * since_start))
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(remaining):
                     await self.context.observed()
@@ -342,10 +354,16 @@ class Conditions:
     async def wait_until(self, condition: Any, within: float, on_miss: OnMiss = None) -> Sample:
         """Wait for a sample that meets a condition. Raises WaitTimedOut, or Inconclusive."""
         began = self.context.now()
+        follows_progress = _follows_progress(condition)
+        if judges_load(condition) and not follows_progress:
+            self.context.view.require_declared_load()
         with failing_over(condition):
-            after, last, dead = await self.unless_in_vain(condition, within, began, on_miss)
+            with _with_names({AWAITS_PROGRESS: True} if follows_progress else {}):
+                after, last, dead = await self.unless_in_vain(condition, within, began, on_miss)
             if after is not None:
                 return last
+            if follows_progress:
+                self.context.view.require_declared_load()  # No other load has to get that far.
             if dead:
                 raise self._explained(_in_vain(last, within, dead), condition, last)
             extension, last = await self._extend(condition, within, began, last)
@@ -444,6 +462,19 @@ class Conditions:
         for listener in self.on_monitor:
             listener(monitor)
         return monitor
+
+
+def _follows_progress(condition: Any) -> bool:
+    return judges_load(condition) and only_counts_requests(condition)
+
+
+@contextlib.contextmanager
+def _with_names(names: Mapping[str, Any]) -> Iterator[None]:
+    token = STEP_NAMES.set({**STEP_NAMES.get(), **names})
+    try:
+        yield
+    finally:
+        STEP_NAMES.reset(token)
 
 
 def _after_misses(last: Sample, was_false: bool, had_items: bool) -> Sample:
@@ -673,11 +704,8 @@ class InvariantMonitor:
             await self._look_afresh(load)
 
     async def _look_afresh(self, load: LoadSpan | None) -> None:
-        token = STEP_NAMES.set({**STEP_NAMES.get(), LAST_LOOK: load})
-        try:
+        with _with_names({LAST_LOOK: load}):
             await self.once()
-        finally:
-            STEP_NAMES.reset(token)
 
     async def sample(self) -> Sample:
         found = await sample_condition(

@@ -40,7 +40,7 @@ NO_CLAUSES = {
     # Structure, which has no meaning of its own.
     *("file", "broken", "block", "arguments", "parameters", "field", "atom"),
     *("name", "soft_name", "dotted", "plain", "ids", "id", "operation_word", "variable_word"),
-    *("status_word", "replies", "mark_name"),
+    *("status_word", "replies", "mark_name", "further_target"),
     # Expressions, whose values tests/runtime/plan/test_expr.py checks.
     *("number", "quantity", "text", "true", "false", "none", "list", "record", "interpolation"),
     *("conditional", "binary", "unary", "range_of", "spread", "attribute", "index", "peers"),

@@ -273,8 +273,6 @@ class StepRunner:
         )
 
     async def wait_until(self, condition: Any, within: Any) -> Sample:
-        if judges_load(condition):
-            self._context.view.require_declared_load()
         await self._context.prepare(within)
         seconds = time_bound(within, self._context.scope())
         self._context.allow_time(seconds)

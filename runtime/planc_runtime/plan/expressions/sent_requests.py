@@ -1,6 +1,6 @@
 """The requests of a workload as a list of records, each of which exists only while it is read."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from copy import copy
 from typing import Any
@@ -61,6 +61,27 @@ class SentRequests(Sequence[Any], Requests):  # type: ignore[misc, metaclass]
         return f"a list of {len(self):,} requests"
 
 
+class _Snapshot(Sequence[Operation]):
+    """The present state of a list that only grows, taken without copying the list."""
+
+    def __init__(self, operations: list[Operation], in_flight: Iterable[int]) -> None:
+        self._operations, self._positions = operations, range(len(operations))
+        # A value of the plan never changes, but these operations will.
+        self._copies = {position: copy(operations[position]) for position in in_flight}
+
+    def __len__(self) -> int:
+        return len(self._positions)
+
+    def __iter__(self) -> Iterator[Operation]:
+        return map(self._copies.get, self._positions, self._operations, strict=False)
+
+    def __getitem__(self, index: Any) -> Any:
+        if isinstance(index, slice):
+            return [self[position] for position in self._positions[index]]
+        position = self._positions[index]
+        return self._copies.get(position, self._operations[position])
+
+
 class RequestCollector:
     """Collector of a workload's requests, which goes through each part of the history once."""
 
@@ -69,8 +90,8 @@ class RequestCollector:
         self._seen = 0
         self._last_seen: Operation | None = None
         self._own: list[Operation] = []
-        self._in_flight: dict[int, Operation] = {}
-        """The originals by their position. A value of the plan never changes, so it has copies."""
+        self._in_flight: list[int] = []
+        """The positions of the requests that had not ended."""
 
     def requests(
         self, runs: Sequence[Workload], history: Sequence[Operation], origin: float = 0.0
@@ -83,17 +104,17 @@ class RequestCollector:
         # A window gives only a part of the history, which may be shorter than the last one.
         is_shorter = len(history) < self._seen
         if is_shorter or (self._seen and history[self._seen - 1] is not self._last_seen):
-            self._seen, self._own, self._in_flight = 0, [], {}
-        for position in [at for at, each in self._in_flight.items() if each.ended >= 0]:
-            self._own[position] = self._in_flight.pop(position)
+            self._seen, self._own, self._in_flight = 0, [], []
+        self._in_flight = [at for at in self._in_flight if self._own[at].ended < 0]
         for each in history[self._seen :]:
             if each.workload == self._workload and kind_of(each) != FLOW:
                 if each.ended < 0:
-                    self._in_flight[len(self._own)] = each
-                self._own.append(copy(each) if each.ended < 0 else each)
+                    self._in_flight.append(len(self._own))
+                self._own.append(each)
         self._seen, self._last_seen = len(history), history[-1] if history else None
         clients = {each.client for each in runs if each.name == self._workload}
-        return SentRequests(clients.pop() if len(clients) == 1 else None, list(self._own), origin)
+        sent = _Snapshot(self._own, self._in_flight)
+        return SentRequests(clients.pop() if len(clients) == 1 else None, sent, origin)
 
 
 class _Record(dict[str, Any]):

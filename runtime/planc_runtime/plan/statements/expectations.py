@@ -36,6 +36,8 @@ lazy from planc_runtime.plan.values.instants import Instant
 
 WORKLOADS = "workloads of the runs"
 """The hidden name under which a scope holds the workloads, with the settings of each `run`."""
+AWAITS_PROGRESS = "awaits progress"
+"""A hidden name that says that the requests only time a step, so that any load will do."""
 COLLECTORS = "collectors of requests"
 """The hidden name under which a scope holds the `RequestCollector` of each workload."""
 LINE_WINDOW = "window of the line"
@@ -113,7 +115,8 @@ class RequestsOf(Expr):
     workload: Workload
 
     def value(self, scope: Scope) -> Any:
-        scope.system().require_declared_load()
+        if AWAITS_PROGRESS not in scope.names:
+            scope.system().require_declared_load()
         name, runs, history = self.workload.name, scope.names[WORKLOADS], scope.names["history"]
         collector = scope.names[COLLECTORS].setdefault(name, RequestCollector(name))
         return collector.requests(runs, history.operations, scope.origin())
