@@ -26,7 +26,6 @@ from planc_runtime.engine.monitor.condition_sampler import (
 )
 from planc_runtime.engine.monitor.status_poller import SILENCE_GRACE, Observer
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.patience import PROMPT
 from planc_runtime.engine.record.claims import Awaited, Evidence, Extension, Look, Looked, Watched
@@ -66,13 +65,11 @@ lazy from planc_runtime.plan.statements.load_conditions import (
     only_counts_requests,
     reads_only_requests,
 )
+lazy from planc_runtime.plan.statements.rules import POLL_INTERVAL, Attempts, Looks
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
 
-_CALL_RETRY_INTERVAL = 0.1
-"""Seconds between two attempts of a call."""
-_LONGEST_BACKOFF = 0.5
 _PROGRESS_STEP, _SHORTEST_PAUSE = 0.01, 0.001
 """A wait for a number of requests looks again after this share of the time since its run began.
 
@@ -218,8 +215,8 @@ class Conditions:
         last = Sample(None, [f"{condition.step.describe()} had not completed"])
         every = condition.poll and condition.poll.every
         await self.context.prepare(every)
-        pause = _CALL_RETRY_INTERVAL if every is None else number(every, self.context.scope())
-        backs_off, had_items = self.backs_off and every is None, False
+        clock, scope = self.context.now, self.context.scope()
+        attempts, had_items = Attempts(within, clock, every, scope, backs_off=self.backs_off), False
         with contextlib.suppress(TimeoutError), failing_over(condition):
             async with asyncio.timeout(within):
                 for attempt in itertools.count():
@@ -232,8 +229,9 @@ class Conditions:
                         break
                     if on_miss is not None:
                         on_miss(last)
-                    await asyncio.sleep(pause)
-                    pause = min(2 * pause, _LONGEST_BACKOFF) if backs_off else pause
+                    await asyncio.sleep(attempts.pause())
+                    if attempts.is_over():
+                        break
         return None, last
 
     async def sample_call(
@@ -320,10 +318,10 @@ class Conditions:
         """Like `unless_in_vain`, but go on while only an empty list makes the condition true."""
         after, last, dead = await self.unless_in_vain(condition, within, began)
         while after is not None and last.vacuous_part:
-            left = began + within - self.context.now() - _CALL_RETRY_INTERVAL
+            left = began + within - self.context.now() - POLL_INTERVAL
             if left <= 0:
                 break
-            await asyncio.sleep(_CALL_RETRY_INTERVAL)
+            await asyncio.sleep(POLL_INTERVAL)
             is_true, later, dead = await self.unless_in_vain(condition, left, began)
             if later.holds is None:
                 return after, last, ""  # The deadline may have cut a call short.
@@ -393,7 +391,7 @@ class Conditions:
 
         try:
             extension = await self.extender.extend(
-                since, within, attempt, _CALL_RETRY_INTERVAL, lambda: evidence(last)
+                since, within, attempt, POLL_INTERVAL, lambda: evidence(last)
             )
             return extension, last
         except asyncio.CancelledError:
@@ -813,12 +811,11 @@ class CallMonitor(InvariantMonitor):
 
         The last call is awaited. Dropping it would let a node pass that has stopped responding.
         """
+        looks = Looks(seconds, self.context.now)
         await self.once()
-        while self.violation is None and (left := self.since + seconds - self.context.now()) > 0:
-            await asyncio.sleep(min(_CALL_RETRY_INTERVAL, left))
+        while self.violation is None and (pause := looks.pause()) is not None:
+            await asyncio.sleep(pause)
             await self.once()
-            if left <= _CALL_RETRY_INTERVAL:
-                return
 
     async def sample(self) -> Sample:
         condition, wanted = self.condition, self.wanted

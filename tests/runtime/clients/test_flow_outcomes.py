@@ -72,10 +72,10 @@ def poll(name: str, condition: Any) -> Any:
     ("steps", "replies", "outcome", "sent"),
     [
         ([poll("read", CODE == 200)], [status(202), status(503, UNKNOWN), status(200)], OK, 3),
-        ([poll("read", CODE == 200)], [status(202)], FAIL, 4),
-        ([planc.flow_call("add"), poll("read", CODE == 200)], [status(202)], UNKNOWN, 5),
-        ([poll("other", CODE != 202)], [status(500, UNKNOWN)], UNKNOWN, 4),
-        ([poll("read", CODE != 202)], [status(404, FAIL)], FAIL, 4),
+        ([poll("read", CODE == 200)], [status(202)], FAIL, 3),
+        ([planc.flow_call("add"), poll("read", CODE == 200)], [status(202)], UNKNOWN, 4),
+        ([poll("other", CODE != 202)], [status(500, UNKNOWN)], UNKNOWN, 3),
+        ([poll("read", CODE != 202)], [status(404, FAIL)], FAIL, 3),
         ([poll("read", CODE == 404)], [status(200), status(404, FAIL)], OK, 2),
     ],
 )
@@ -102,14 +102,14 @@ def test_a_false_expectation_stops_the_flow_and_shows_its_values() -> None:
     assert (reply.outcome, reply.error, sent) == (UNKNOWN, "expectation failed: x == 1: x was 2", 1)
 
 
-@pytest.mark.parametrize(("latency", "outcome"), [(2.9, OK), (4.0, FAIL)])
+@pytest.mark.parametrize(("latency", "outcome"), [(2.99, OK), (3.01, FAIL)])
 def test_a_response_after_the_deadline_is_a_miss(latency: float, outcome: Outcome) -> None:
     assert run([poll("read", CODE == 200)], [status(200)], latency=latency)[0].outcome is outcome
 
 
 @pytest.mark.parametrize(
     ("lists", "sent", "is_vacuous"),
-    [([[]], 4, True), ([[], [True]], 2, False), ([[False], []], 2, False)],
+    [([[]], 3, True), ([[], [True]], 2, False), ([[False], []], 2, False)],
 )
 def test_eventually_waits_for_items(lists: list[Any], sent: int, is_vacuous: bool) -> None:
     condition = planc.all_(planc.var("r")["value"])

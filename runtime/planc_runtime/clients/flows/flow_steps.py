@@ -6,14 +6,13 @@ What the other statements mean is in `plan.statements.rules`, which a scenario f
 
 from collections.abc import Callable, Container, Generator, Sequence
 from dataclasses import dataclass, field
-from math import inf
 from typing import Any, NamedTuple
 
 from planc_runtime.clients.flows import flow_outcomes as outcomes
 from planc_runtime.clients.flows.flow_outcomes import with_extra
 from planc_runtime.clients.flows.flow_results import READ_ONLY
 from planc_runtime.clients.spec import Arguments, CallStep, FlowSpec, OperationSpec, Poll
-from planc_runtime.errors import CannotRun, Inconclusive, PlancError
+from planc_runtime.errors import CannotRun, Inconclusive, PlancError, StepFailed
 from planc_runtime.history.operation_kinds import (
     CHECKPOINTS,
     MISSED_BLOCK,
@@ -27,7 +26,6 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass
 from planc_runtime.plan.declarations.flows import (
-    POLL_INTERVAL,
     FlowCall,
     FlowDuring,
     FlowEnd,
@@ -45,9 +43,9 @@ from planc_runtime.plan.declarations.flows import (
 from planc_runtime.plan.expressions.expr import Expr, NamedValue, describe, held_of
 from planc_runtime.plan.expressions.truth import is_true
 from planc_runtime.plan.statements import rules
-from planc_runtime.plan.statements.rules import ROUNDING, Rounds
+from planc_runtime.plan.statements.rules import Attempts, Looks, Rounds, TimeBound
 from planc_runtime.plan.values.cell_texts import named_arguments
-from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems, WrongType
+from planc_runtime.plan.values.evaluation_errors import Missing, WrongData, WrongItems, WrongType
 from planc_runtime.plan.values.nodeset import FilteredOut
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.plan.values.value_range_checks import GrowthCheck
@@ -60,15 +58,12 @@ lazy from planc_runtime.plan.expressions.value_diff import evidence_lines
 _CONTINUES = SUCCEEDED | {ReplyClass.REDIRECTED}
 _UNREADABLE = (LookupError, TypeError, ValueError, ArithmeticError)
 _MISTAKES = (WrongType, WrongItems)
-_LAST_LOOK = 0.1
-"""Seconds for the response to the request that a poll sends at its deadline."""
 
 
 class _Limit(NamedTuple):
     """The deadline of a `within` block that the flow is in."""
 
-    deadline: float
-    seconds: float
+    deadline: TimeBound
     head: int
     exit: int
 
@@ -101,8 +96,7 @@ class FlowRun:
     _retry_marks: dict[str, bool] = field(default_factory=dict)
     _unconfirmed: Reply | None = None
     _rounds: dict[int, Rounds] = field(default_factory=dict)
-    _watched_until: dict[int, float] = field(default_factory=dict)
-    """The end of each running `stays`."""
+    _looks: dict[int, Looks] = field(default_factory=dict)
     _limits: tuple[_Limit, ...] = ()
     _growth: dict[str, GrowthCheck] = field(default_factory=dict)
     _passed: set[int] = field(default_factory=set)
@@ -126,9 +120,11 @@ class FlowRun:
                 elif isinstance(step, FlowWait):
                     yield rules.length_of(step.seconds, self._scope, self.flow.rng)
                     result = position + 1
+                elif isinstance(step, FlowUntil):
+                    result = yield from self._next_round(step)
+                elif isinstance(step, FlowDuring):
+                    result = yield from self._next_look(step)
                 else:
-                    if position < previous and (pause := self._pause_before_round()) is not None:
-                        yield pause
                     result = self._compute(step)
             except _MISTAKES as mistake:
                 raise _error_of_plan(mistake, step) from None
@@ -156,6 +152,9 @@ class FlowRun:
         return Scope(names, outer.view, strict_types=True, warn=outer.warn)
 
     def _unreadable(self, problem: Exception, step: FlowStep) -> Reply:
+        # A missing value is like a request that failed. A wrong type fails, as in a scenario.
+        if isinstance(problem, WrongData) and not self.flow.declared.decides_a_check(self.position):
+            raise _located(StepFailed(f"in a flow, {problem.message}"), step) from None
         match step:
             case FlowCall():
                 return outcomes.unreadable(problem, step.operation, self._node)
@@ -168,16 +167,16 @@ class FlowRun:
 
     def _unless_late(self, result: int | Reply) -> int | Reply:
         """Stop a flow that has missed the deadline of a block. A false `expect` says more."""
-        late = min(self._limits)
+        late = min(self._limits, key=lambda each: each.deadline.end)
         if isinstance(result, int):
             self._limits = tuple(each for each in self._limits if result < each.exit)
         elif WITNESS in (result.extra or ()):
             return result
-        if self.clock() <= late.deadline + ROUNDING:
+        if not late.deadline.is_missed():
             return result
         # The request that has stopped the flow may have taken effect.
         self._changed |= isinstance(result, Reply) and result.outcome is Outcome.UNKNOWN
-        text = f"a block did not end within {late.seconds:g} s"
+        text = f"a block did not end within {late.deadline.seconds:g} s"
         reply = outcomes.missed(text, self._node, self._changed)
         return with_extra(reply, {MISSED_BLOCK: late.head})
 
@@ -222,27 +221,29 @@ class FlowRun:
         self, request: tuple[CallStep, Arguments], poll: Poll, within: float
     ) -> Generator[Action, Any, tuple[Reply, bool]]:
         """Return the last reply, and whether the condition held in time."""
-        step, deadline, had_items = request[0], self.clock() + within, False
+        step, attempts = request[0], Attempts(within, self.clock, poll.every, self._scope)
+        had_items, vacuous = False, None
         while True:
             sent = self.clock()
             reply: Reply = yield request
             self._changed |= step.changes and reply.outcome is not Outcome.FAIL
-            left = deadline - (now := self.clock())
             # A flow cannot drop its request as a scenario does. Without a time, it asks just once.
-            if within and left < -_LAST_LOOK:
-                return reply, False
-            scope = self._scope_after(step, poll, reply, now - sent)
+            if within and attempts.is_missed():
+                return vacuous or reply, vacuous is not None
+            scope = self._scope_after(step, poll, reply, self.clock() - sent)
             holds = scope is not None and _holds_yet(poll.until, scope)
             is_final = holds
             if poll.needs_items and scope is not None:
                 had_items = had_items or (not holds and sees_items(poll.until, scope))
                 is_final = holds and (had_items or not vacuous_part(poll.until, scope))
-            if is_final or left <= 0:
+            if not is_final and (pause := attempts.pause()):
+                yield pause
+            if is_final or attempts.is_over():
                 if had_items:
                     # A list that has become empty, as a queue does, has been checked.
                     self._vacuous[self.position + 1] = ""
                 return reply, holds
-            yield min(rules.time_bound(poll.every, self._scope), left)
+            vacuous = reply if holds else None
 
     def _scope_after(self, step: CallStep, poll: Poll, reply: Reply, took: float) -> Scope | None:
         """Return the scope of a poll's condition, or None for an error that cannot meet it."""
@@ -279,13 +280,9 @@ class FlowRun:
                 return following if is_true(step.value, scope) else step.exit
             case FlowFor():
                 return self._next_value(step)
-            case FlowUntil():
-                return self._next_round(step)
-            case FlowDuring():
-                return self._next_observation(step)
             case FlowWithin():
-                seconds = rules.time_bound(step.value, scope)
-                self._limits += (_Limit(self.clock() + seconds, seconds, self.position, step.exit),)
+                deadline = TimeBound(rules.time_bound(step.value, scope), self.clock)
+                self._limits += (_Limit(deadline, self.position, step.exit),)
         return following
 
     def _name(self, name: str, value: Any) -> None:
@@ -332,16 +329,11 @@ class FlowRun:
             return range(rules.repetitions(step.value, self._scope))
         return rules.loop_values(step.value, self._scope)
 
-    def _pause_before_round(self) -> float | None:
-        if self.position in self._rounds:
-            return self._rounds[self.position].pause()
-        if self.position in self._watched_until:
-            return max(0.0, min(POLL_INTERVAL, self._watched_until[self.position] - self.clock()))
-        return None
-
-    def _next_round(self, step: FlowUntil) -> int | Reply:
-        rounds = self._rounds.pop(self.position, None)
-        rounds = rounds or Rounds(rules.time_bound(step.within, self._scope), self.clock)
+    def _next_round(self, step: FlowUntil) -> Generator[Action, Any, int | Reply]:
+        if rounds := self._rounds.pop(self.position, None):
+            yield rounds.pause()
+        else:
+            rounds = Rounds(rules.time_bound(step.within, self._scope), self.clock)
         if _holds_yet(step.value, self._scope):
             return step.exit
         if rounds.begin_next():
@@ -350,13 +342,14 @@ class FlowRun:
         text = f"`{describe(step.value)}` did not hold within {rounds.seconds:g} s"
         return outcomes.missed(text, self._node, self._changed)
 
-    def _next_observation(self, step: FlowDuring) -> int:
-        """The round that begins when the time is over is the last one."""
-        if (end := self._watched_until.pop(self.position, None)) is None:
-            end = self.clock() + rules.length_of(step.value, self._scope)
-        if end == -inf:
+    def _next_look(self, step: FlowDuring) -> Generator[Action, Any, int]:
+        if (looks := self._looks.pop(self.position, None)) is None:
+            looks = Looks(rules.length_of(step.value, self._scope), self.clock)
+        elif (pause := looks.pause()) is None:
             return step.exit
-        self._watched_until[self.position] = -inf if self.clock() >= end - ROUNDING else end
+        else:
+            yield pause
+        self._looks[self.position] = looks
         return self.position + 1
 
 
@@ -376,6 +369,10 @@ def _error_of_plan(mistake: WrongType | WrongItems, step: FlowStep) -> PlancErro
         error = CannotRun(mistake.as_error_of_plan, help=mistake.help)
     else:
         error = Inconclusive(f"the plan has a mistake in a flow: {mistake.message}")
-    if isinstance(step, FlowCall | FlowExpect | FlowUntil | FlowWithin):
+    return _located(error, step)
+
+
+def _located(error: PlancError, step: FlowStep) -> PlancError:
+    if isinstance(step, FlowCall | FlowExpect | FlowWait | FlowUntil | FlowWithin):
         error.location = step.location
     return error

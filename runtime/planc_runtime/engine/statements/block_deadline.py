@@ -20,7 +20,7 @@ from planc_runtime.errors import CannotRun, Inconclusive, Overloaded, PlancError
 from planc_runtime.faults.active_fault_registry import DEADLINES
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.statements.rules import ROUNDING
+from planc_runtime.plan.statements.rules import ROUNDING, TimeBound
 from planc_vocabulary.faults import FREEZING, HEALED_BY_START
 
 
@@ -36,7 +36,7 @@ class BlockDeadline:
     location: SourceLocation | None
     is_alone: bool
     """False if other lines or a load run beside the block."""
-    end: float = field(init=False)
+    _time: TimeBound = field(init=False)
     _is_open: bool = True
     _faults: list[asyncio.Task[None]] = field(default_factory=list)
     """The faults beside its lines that have yet to start a node."""
@@ -47,8 +47,12 @@ class BlockDeadline:
     _earlier_exits: set[tuple[ClusterNode, int]] = field(init=False)
 
     def __post_init__(self) -> None:
-        self.end = self.now() + self.seconds
+        self._time = TimeBound(self.seconds, self.now)
         self._earlier_exits = set(self._exits())
+
+    @property
+    def end(self) -> float:
+        return self._time.end
 
     def note_start(self, nodes: Sequence[FaultTarget]) -> None:
         # A fault of the block can outlast it.
@@ -83,7 +87,7 @@ class BlockDeadline:
             self._is_open = False
             unready = [node for node, probe in self._probes.items() if probe.cancel()]
         # Work that never waits cannot be interrupted.
-        if limit.expired() or self.now() > self.end + ROUNDING:
+        if limit.expired() or self._time.is_missed():
             raise self._located(self._miss(unready if has_run_lines else []))
 
     @contextmanager
@@ -135,7 +139,7 @@ class BlockDeadline:
         if unready:
             names = ", ".join(each.display_name for each in unready)
             missed += f": {names} {'were' if unready[1:] else 'was'} not ready"
-        if cause := self.explain_delay(self.end - self.seconds):
+        if cause := self.explain_delay(self._time.since):
             return Overloaded(f"{missed}, but {cause}")
         faults = [self._hit_by(each) for each in unready]
         if faults and all(faults):

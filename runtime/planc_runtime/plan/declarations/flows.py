@@ -15,8 +15,6 @@ from planc_vocabulary.flow_errors import AcceptedErrors
 from planc_vocabulary.scenario_facts import VALUE_FIELD
 lazy from planc_runtime.plan.expressions.comprehensions import Item
 
-POLL_INTERVAL = 0.1
-
 
 @dataclass(frozen=True, eq=False, slots=True)
 class FlowCall:
@@ -25,7 +23,7 @@ class FlowCall:
     name: str | None = None
     """The name under which later steps find the operation's value."""
     until: Any = None
-    every: Any = POLL_INTERVAL
+    every: Any = None
     within: Any = 0.0
     fields: tuple[str, ...] = field(default=(), kw_only=True)
     """The fields of the response that later steps read through `name`."""
@@ -48,6 +46,7 @@ class FlowExpect:
 @dataclass(frozen=True, eq=False, slots=True)
 class FlowWait:
     seconds: Any
+    location: SourceLocation | None = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -229,6 +228,11 @@ class Flow:
         lets = (at for at, e in enumerate(self.steps) if isinstance(e, FlowLet) and e.name in names)
         return {position, *heads, *(at for at in lets if position in self.reachable(at))}
 
+    def decides_a_check(self, position: int) -> bool:
+        """Return whether a step is among the `deciding_steps` of any `expect`."""
+        checks = (each for each in self.steps if isinstance(each, FlowExpect))
+        return any(position in self.deciding_steps(each) for each in checks)
+
     def _names_behind(self, values: Iterable[Any]) -> set[str]:
         computed = [each for each in self.steps if isinstance(each, FlowLet | FlowFor)]
         used, pending = set[str](), list(values)
@@ -284,7 +288,7 @@ def flow_call(
     *arguments: Any,
     name: str | None = None,
     until: Any = None,
-    every: Any = POLL_INTERVAL,
+    every: Any = None,
     within: Any = 0.0,
     fields: Sequence[str] = (),
     accepts: AcceptedErrors = "none",
@@ -313,7 +317,7 @@ def flow_expect(condition: Any, *, xfail: str = "") -> FlowExpect:
 
 def flow_wait(seconds: Any) -> FlowWait:
     """Describe a pause between two steps of a flow."""
-    return FlowWait(seconds)
+    return FlowWait(seconds, caller_location())
 
 
 def flow_let(name: str, value: Any) -> FlowLet:

@@ -1,4 +1,4 @@
-"""The rules of `let`, `set`, `for`, `repeat`, `pick`, `wait` and of the times of all statements.
+"""The rules of `let`, `set`, `for`, `repeat`, `pick` and `wait`, and of all that has a deadline.
 
 They do no I/O, so the lines of a scenario, the actions of its blocks and the steps of a flow all
 use them. A caller only fetches values beforehand, waits, and decides what a missing value ends.
@@ -21,6 +21,7 @@ from planc_runtime.plan.expressions.written_cells import with_texts
 from planc_runtime.plan.statements.expectations import drawn
 from planc_runtime.plan.values.cell_texts import texts_at
 from planc_runtime.plan.values.comparisons import with_type
+from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.nodeset import NodeSet
 from planc_runtime.plan.values.ranges import require_single
 from planc_runtime.plan.values.scope import Scope
@@ -35,6 +36,9 @@ lazy from planc_runtime.plan.expressions.loop_items import loop_items
 
 ROUNDING = 1e-6
 """Seconds that absorb the rounding errors in a sum of waits that just meets its deadline."""
+POLL_INTERVAL = 0.1
+"""Seconds between two attempts of a call, unless the plan gives them after `every`."""
+_LONGEST_BACKOFF = 0.5
 _SHORTEST_ROUND = 0.001
 """Seconds that a round of `repeat until` takes at least, so that simulated time reaches its end."""
 
@@ -53,7 +57,12 @@ def loop_values(values: Any, scope: Scope) -> Sequence[Any]:
     """Return what the name of a `for` stands for in each round."""
     found = value_of(values, scope)
     require_complete(found, values, scope)
-    items = loop_items(found)
+    try:
+        items = loop_items(found)
+    except Missing as missing:
+        if found is None:
+            raise
+        raise type_error(missing.message, scope, (values, found)) from None
     if items and (source := source_of(values, scope)) is not Source.PLAN:
         # The name must know that the system has chosen the types of its values.
         return [
@@ -101,19 +110,74 @@ def _number(expression: Any, found: Any, scope: Scope) -> float:
     return float(found)
 
 
-class Rounds:
-    """The time of a `repeat until`, whose caller looks at the condition before each round."""
+class TimeBound:
+    """The time of a `within`, which begins now. Whatever ends after it is too late."""
 
     def __init__(self, seconds: float, clock: Callable[[], float]) -> None:
         self.seconds = seconds
-        self.since = self._began = clock()
+        self.since = clock()
+        self.end = self.since + seconds
         self._clock = clock
+
+    def left(self) -> float:
+        return max(0.0, self.end - self._clock())
+
+    def is_missed(self) -> bool:
+        return self._clock() > self.end + ROUNDING
+
+
+class Rounds(TimeBound):
+    """The time of a `repeat until`, whose caller looks at the condition before each round."""
+
+    _began = 0.0
 
     def begin_next(self) -> bool:
         """Begin a round, or return False if the time is over."""
         self._began = self._clock()
-        return self._began < self.since + self.seconds
+        return self._began < self.end
 
     def pause(self) -> float:
         """Return the seconds between the end of a round and the next look."""
         return max(0.0, self._began + _SHORTEST_ROUND - self._clock())
+
+
+class Attempts(TimeBound):
+    """The time of a call that `until`, `eventually` or `wait until` repeats.
+
+    `every` is the plan's pause between two attempts, or None. Only planc's own pause backs off.
+    """
+
+    def __init__(
+        self,
+        seconds: float,
+        clock: Callable[[], float],
+        every: Any,
+        scope: Scope,
+        *,
+        backs_off: bool = False,
+    ) -> None:
+        super().__init__(seconds, clock)
+        self._pause = POLL_INTERVAL if every is None else time_bound(every, scope)
+        self._longest = _LONGEST_BACKOFF if backs_off and every is None else self._pause
+
+    def pause(self) -> float:
+        """Return the seconds to wait after an attempt that has not met the condition."""
+        pause, self._pause = self._pause, min(2 * self._pause, self._longest)
+        return min(pause, self.left())
+
+    def is_over(self) -> bool:
+        """Return whether the response to a further attempt would be too late."""
+        return self.left() <= ROUNDING
+
+
+class Looks(TimeBound):
+    """The time of a `stays` that repeats its own requests. Its last look is at the end."""
+
+    _has_reached_end = False
+
+    def pause(self) -> float | None:
+        """Return the seconds between a look and the next, or None if that look was the last."""
+        if self._has_reached_end or not (left := self.left()):
+            return None
+        self._has_reached_end = left <= POLL_INTERVAL + ROUNDING
+        return left if self._has_reached_end else POLL_INTERVAL

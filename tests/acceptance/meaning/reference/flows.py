@@ -223,7 +223,9 @@ class _Steps:
             if request.ended > request.sent:
                 raise Unspecified  # The next poll is due after the request's start, or its end.
             holds = decide(step.until, names | variables(_response(request))) is True
+            if not holds:
+                pause = evaluate(step.every, names) if step.every else POLL
+                yield from self.wait(min(pause, deadline - self.clock()))
             if holds or self.clock() >= deadline:
                 self.check(step, holds, "late")
                 return request
-            yield from self.wait(evaluate(step.every, names) if step.every else POLL)
