@@ -18,7 +18,9 @@ SHARE = "percent"
 SENT = "sent"
 """A value from the system or from the plan's Python, as are all its items and fields."""
 _MAX_SIZE = 2000
-"""Nothing is known of a value with more different parts, which names can double in each line."""
+"""A value with more different parts, which names can double in each line, is `summarised`."""
+KEPT_LEVELS = 3
+"""The levels of items and fields that a summary keeps apart, if it can."""
 
 
 @dataclass(frozen=True, order=True, slots=True)
@@ -26,6 +28,8 @@ class Amount:
     unit: str
     """One of the names above, or the type of a quantity."""
     origin: Span | None = field(default=None, compare=False)
+    is_summary: bool = False
+    """Whether it may be the unit of the value or of any of its parts, at any depth."""
 
 
 @dataclass(frozen=True)
@@ -35,6 +39,8 @@ class Amounts:
     items: tuple[Amounts, ...] = ()
     has_positions: bool = False
     """Whether `items` are in the order of the list. Otherwise any of them can be at any place."""
+    has_lost_positions: bool = False
+    """Whether the order is unknown only because the list is too long."""
     fields: tuple[tuple[str | None, Amounts], ...] = ()
     """None stands for the names that only a run knows."""
     beside: tuple[tuple[str | None, Amounts], ...] = ()
@@ -42,8 +48,35 @@ class Amounts:
 
     @cached_property
     def size(self) -> int:
-        parts = (*self.items, *(each for _, each in (*self.fields, *self.beside)))
-        return 1 + sum(each.size for each in parts)
+        return 1 + sum(each.size for each in self._parts())
+
+    @cached_property
+    def summary(self) -> Amounts:
+        """The value of which only is known which units occur anywhere in it."""
+        own = (each if each.unit == SENT else replace(each, is_summary=True) for each in self.own)
+        inner = (amount for each in self._parts() for amount in each.summary.own)
+        return Amounts(tuple(sorted(dict.fromkeys((*own, *inner)))))
+
+    def from_summaries(self) -> Amounts:
+        """Return the own amounts that stand for parts which are no longer followed."""
+        return Amounts(tuple(each for each in self.own if each.is_summary))
+
+    def summarised(self, levels: int) -> Amounts:
+        """Return it with a summary in place of each list and record below some levels."""
+        if self.size == 1:
+            return self
+        if not levels:
+            return self.summary
+        items = tuple(each.summarised(levels - 1) for each in self.items)
+        return replace(
+            self,
+            items=items if self.has_positions else tuple(dict.fromkeys(items)),
+            fields=tuple((name, each.summarised(levels - 1)) for name, each in self.fields),
+            beside=tuple((name, each.summarised(levels - 1)) for name, each in self.beside),
+        )
+
+    def _parts(self) -> tuple[Amounts, ...]:
+        return (*self.items, *(each for _, each in (*self.fields, *self.beside)))
 
     def leaves(self) -> Iterator[Amount]:
         """Yield its own amounts and those of its items, for which a list or a range can stand."""
@@ -52,13 +85,13 @@ class Amounts:
             yield from each.leaves()
 
     def distinct_items(self) -> list[Amounts]:
-        return list(dict.fromkeys((*self.items, *self._sent_parts()))) or [NOTHING]
+        return list(dict.fromkeys((*self.items, *self._unlisted_parts()))) or [NOTHING]
 
     def item(self, position: int | None = None) -> Amounts:
         """Return the item at a position, or any item."""
         count = len(self.items)
         if self.has_positions and position is not None and -count <= position < count:
-            return joined((self.items[position], *self._sent_parts()))
+            return joined((self.items[position], *self._unlisted_parts()))
         return joined(self.distinct_items())
 
     def member(self, name: str | None = None) -> Amounts:
@@ -67,10 +100,11 @@ class Amounts:
             return beside[name]
         found = [each for own, each in self.fields if name is None or own in (name, None)]
         of_items = listed(each.member(name) for each in self.items if name is not None)
-        return joined((*found, of_items, *self._sent_parts()))
+        return joined((*found, of_items, *self._unlisted_parts()))
 
-    def _sent_parts(self) -> tuple[Amounts, ...]:
-        return (FROM_SYSTEM,) if Amount(SENT) in self.own else ()
+    def _unlisted_parts(self) -> tuple[Amounts, ...]:
+        inherited = tuple(each for each in self.own if each.unit == SENT or each.is_summary)
+        return (Amounts(inherited),) if inherited else ()
 
 
 NOTHING = Amounts()
@@ -89,7 +123,10 @@ def listed(items: Iterable[Amounts]) -> Amounts:
 def in_order(items: Iterable[Amounts]) -> Amounts:
     """Return a list with exactly these items."""
     found = Amounts(items=tuple(items), has_positions=True)
-    return found if found.items and found.size <= _MAX_SIZE else listed(found.items)
+    if found.size <= _MAX_SIZE:
+        return found if found.items else NOTHING
+    unordered = listed(found.items)
+    return replace(unordered, has_lost_positions=bool(unordered.items))
 
 
 def record(fields: Iterable[tuple[str | None, Amounts]]) -> Amounts:
@@ -112,7 +149,8 @@ def joined(alternatives: Iterable[Amounts]) -> Amounts:
         items = listed(item for each in lists for item in each.items)
     found = replace(
         items,
-        own=tuple(sorted(dict.fromkeys(amount for each in values for amount in each.own))),
+        own=tuple(sorted(dict.fromkeys(amount for e in (*values, items) for amount in e.own))),
+        has_lost_positions=any(each.has_lost_positions for each in (*lists, items)),
         fields=_joined_fields(pair for each in values for pair in each.fields),
         beside=_joined_fields(pair for each in values for pair in each.beside),
     )
@@ -129,4 +167,6 @@ def _joined_fields(
 
 
 def _bounded(value: Amounts) -> Amounts:
-    return value if value.size <= _MAX_SIZE else NOTHING
+    if value.size > _MAX_SIZE:
+        value = value.summarised(KEPT_LEVELS)
+    return value if value.size <= _MAX_SIZE else value.summary

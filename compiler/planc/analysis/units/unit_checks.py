@@ -4,9 +4,10 @@ It takes every branch, and visits a loop, a table and the uses of `steps` once f
 value, so that the items of a row stay together.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
+from itertools import count
 
 from planc import model as m
 from planc.analysis.calls.request_targets import TO_EACH_NODE
@@ -17,6 +18,7 @@ from planc.analysis.preflight.value_kinds import item_name
 from planc.analysis.units import unit_rules as rules
 from planc.analysis.units.amounts import (
     FROM_SYSTEM,
+    KEPT_LEVELS,
     LARGE_NUMBER,
     NOTHING,
     NUMBER,
@@ -35,25 +37,35 @@ from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
 
 Names = dict[str, Amounts]
 _MAX_VISITS = 100_000
-"""The parts of one scenario after which loops and `steps`, which multiply them, are left out."""
-_MAX_ROUNDS = 8
-"""The rounds of a loop for which a value is followed from one variable to the next."""
+"""The visits to the parts of one scenario, which loops and `steps` can multiply."""
+_VISITS_OF_A_PART = 20
+"""The further visits that each part adds to that limit, so that length alone never reaches it."""
+_EXACT_ROUNDS = 8
+"""The rounds of a loop after which a list or a record that still grows is summarised."""
 _REPEATING = (m.RepeatTimes, m.RepeatUntil, m.RepeatEvery, m.Run, m.Over, m.Pick)
 """The blocks in which a line can run after one below it."""
 
 
+class _TooManyVisits(Exception):
+    pass
+
+
 def check_units(
     problems: DiagnosticSink,
-    roots: Iterable[m.Part | None],
+    roots: Iterable[m.Item | None],
     declared: Callable[[str], m.Declaration | None],
     required: Mapping[m.Expression, str],
 ) -> None:
     """Check scenarios or declarations. `required` is `ExpressionChecks.required_types`."""
     traversal = _Traversal(declared, required)
-    for root in roots:
-        traversal.visits = 0
-        with traversal.own_invariants():
-            traversal.visit(root, {})
+    for root in filter(None, roots):
+        try:
+            traversal.check(root)
+        except _TooManyVisits:
+            message = "planc cannot check the units here, as the values combine in too many ways"
+            help = "nest fewer loops and `steps`, or give the items of each list the same units"
+            place = root.title.span if isinstance(root, m.Scenario) else root.span
+            problems.report("limit-exceeded", place, message, help=help)
     for span, (conflict, place) in traversal.found.items():
         _report(problems, span, conflict, place)
 
@@ -61,6 +73,11 @@ def check_units(
 def _report(problems: DiagnosticSink, span: Span, conflict: rules.Conflict, place: Span) -> None:
     """Report a conflict at `place`. If arguments have caused it, `span` is the use of the block."""
     where = "" if place == span else f" (at {place.path}:{place.line})"
+    if any(each.is_summary for each in conflict):
+        message = f"planc cannot check the units of a value with so many different parts{where}"
+        help = "keep numbers and each kind of quantity in separate lists or records"
+        problems.report("limit-exceeded", span, message, help=help)
+        return
     bare, other = sorted(conflict, key=lambda each: each.unit not in (NUMBER, LARGE_NUMBER))
     if bare.unit not in (NUMBER, LARGE_NUMBER):
         message = f"{describe_type(bare.unit)} cannot stand for {describe_type(other.unit)}{where}"
@@ -81,22 +98,39 @@ class _Traversal:
         self._required = required
         self.found: dict[Span, tuple[rules.Conflict, Span]] = {}
         """The first conflict at each span, and the place where its amounts meet."""
-        self.visits = 0
+        self._conflicts = self._visits = 0
+        self._visited: set[int] = set()
+        self._clean_uses: dict[Hashable, Amounts] = {}
+        """The result of each use of `steps` or of an operation that had no conflict."""
         self._use: Span | None = None
         """The outermost use of `steps` or of an operation that is being visited."""
         self._client: m.Client | None = None
         self._invariants: dict[m.Part, Names] = {}
         self._of_lets: dict[str, Amounts] = {}
 
+    def check(self, root: m.Part) -> None:
+        """Raises _TooManyVisits."""
+        self._visits, self._visited = 0, set()
+        self._use, self._client, self._invariants = None, None, {}
+        self.visit(root, {})
+
+    def _count(self, part: object) -> None:
+        self._visits += 1
+        self._visited.add(id(part))
+        if self._visits > _MAX_VISITS + _VISITS_OF_A_PART * len(self._visited):
+            raise _TooManyVisits
+
     def _note(self, place: Span, conflicts: Iterator[rules.Conflict]) -> None:
         if conflict := next(conflicts, None):
+            self._conflicts += 1
             self.found.setdefault(self._use or place, (conflict, place))
 
     # --- statements and declarations ------------------------------------------------------------
 
     def visit(self, part: object, names: Names) -> None:
         """Visit any part of the model. A `let` or a `set` in it changes `names`."""
-        self.visits += 1
+        if isinstance(part, m.Statement):
+            self._count(part)
         match part:
             case TypedExpression():
                 self.of(part, names)  # type: ignore[arg-type]
@@ -177,11 +211,14 @@ class _Traversal:
 
     def _repeat(self, one_round: Callable[[Names], None], names: Names) -> None:
         """Visit something that runs any number of times, until no variable gets a further unit."""
-        for _ in range(_MAX_ROUNDS):
+        for rounds in count(1):
             before, after = dict(names), dict(names)
-            if self.visits < _MAX_VISITS:
-                one_round(after)
+            one_round(after)
             _join(names, after)
+            if rounds >= _EXACT_ROUNDS:
+                # There are only so many summaries, so this ends.
+                levels = KEPT_LEVELS if rounds < 2 * _EXACT_ROUNDS else 0
+                names |= {n: e.summarised(levels) for n, e in names.items() if e != before[n]}
             if names == before:
                 return
 
@@ -210,20 +247,25 @@ class _Traversal:
             with self.own_invariants():
                 self._children(scenario.changed(cases=None), names)
 
-    @contextmanager
-    def _inside(self, use: Span) -> Iterator[None]:
-        outer, self._use = self._use, self._use or use
+    def _inside(self, use: Span, key: Hashable, visit: Callable[[], Amounts | None]) -> Amounts:
+        """Visit what a line uses, unless an earlier line has given it the same arguments."""
+        if key in self._clean_uses:
+            return self._clean_uses[key]
+        outer, self._use, conflicts = self._use, self._use or use, self._conflicts
         with self.own_invariants():
-            yield
+            found = visit() or NOTHING
         self._use = outer
+        if conflicts == self._conflicts:
+            self._clean_uses[key] = found
+        return found
 
     def _use_of_steps(self, use: m.FaultUse, names: Names) -> None:
         arguments = self._each(use.arguments, names)
         # The block has been checked with arguments of which nothing is known.
-        if set(arguments) - {NOTHING} and self.visits < _MAX_VISITS:
-            with self._inside(use.span):
-                parameters = dict(zip(use.parameters, arguments, strict=False))
-                self.visit(self._declared(use.key), parameters)
+        if set(arguments) - {NOTHING}:
+            parameters = dict(zip(use.parameters, arguments, strict=False))
+            visit = partial(self.visit, self._declared(use.key), parameters)
+            self._inside(use.span, (use.key, arguments), visit)
 
     # --- calls ----------------------------------------------------------------------------------
 
@@ -251,12 +293,12 @@ class _Traversal:
         outer = self._client
         client = self._declared(call.client.key) if isinstance(call, m.ClientCall) else outer
         operation = client.operation(call.operation) if isinstance(client, m.Client) else None
-        if not isinstance(client, m.Client) or operation is None or self.visits > _MAX_VISITS:
+        if not isinstance(client, m.Client) or operation is None:
             return FROM_SYSTEM
         arguments = self._each(call.arguments, names)
         self._client = client
-        with self._inside(call.span):
-            found = self._returned(operation, arguments)
+        key = client.key, operation.name, arguments
+        found = self._inside(call.span, key, partial(self._returned, operation, arguments))
         self._client = outer
         return found
 
@@ -278,7 +320,7 @@ class _Traversal:
 
     def of(self, value: m.Expression, names: Names) -> Amounts:
         """Return the amounts of an expression, and note the conflicts inside it."""
-        self.visits += 1
+        self._count(value)
         found = self._inferred(value, names)
         if unit := self._required.get(value):
             wanted = Amounts((Amount(unit),))
@@ -379,8 +421,7 @@ class _Traversal:
         for item in self.of(loops[0].values, names).distinct_items():
             inner = {**names, item_name(loops[0].name): item}
             self._each(loops[0].conditions, inner)
-            if self.visits < _MAX_VISITS:
-                yield from self._rounds(whole, loops[1:], inner)
+            yield from self._rounds(whole, loops[1:], inner)
 
 
 def _join(names: Names, other: Names) -> None:

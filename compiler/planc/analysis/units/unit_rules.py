@@ -49,6 +49,14 @@ def of_constant(value: m.Constant | m.Reference) -> Amounts:
 
 def conflicts(left: Amounts, right: Amounts) -> Iterator[Conflict]:
     """Yield the amounts that can meet if two values are compared, but must not."""
+    yield from _of_known_parts(left, right)
+    for one, other in ((left, right), (right, left)):
+        is_unpaired = one.has_lost_positions and (other.has_positions or other.has_lost_positions)
+        if unknown := (one.summary if is_unpaired else one.from_summaries()).own:
+            yield from (pair for pair in product(unknown, other.summary.own) if _differ(*pair))
+
+
+def _of_known_parts(left: Amounts, right: Amounts) -> Iterator[Conflict]:
     of_right = dict(right.fields)
     for name, each in left.fields:
         yield from conflicts(each, NOTHING if name is None else of_right.get(name, NOTHING))
@@ -69,6 +77,7 @@ def conflicts_in_search(part: Amounts, whole: Amounts) -> Iterator[Conflict]:
     found = [next(conflicts(part, each), None) for each in whole.items or (whole,)]
     if found[0] is not None and all(found):
         yield found[0]
+    yield from conflicts(part, whole.from_summaries())
 
 
 def _differ(left: Amount, right: Amount) -> bool:
@@ -78,14 +87,15 @@ def _differ(left: Amount, right: Amount) -> bool:
 
 def of_arithmetic(op: str, left: Amounts, right: Amounts, span: Span) -> Amounts:
     """Return the result of an operator. Lists keep their items, whether joined or repeated."""
-    results = [listed((*left.items, *right.items))]
+    results = [listed((*left.items, *right.items)), left.from_summaries(), right.from_summaries()]
     if op in ("+", "-") and not (left.own and right.own):
         # Beside 0, a literal is no longer the one that the plan wrote.
-        own = (each.unit for each in (*left.own, *right.own))
+        own = (each.unit for each in (*left.own, *right.own) if not each.is_summary)
         results += (single(NUMBER if unit == LARGE_NUMBER else unit, span) for unit in own)
     for first, second in product(left.own, right.own):
         if unit := _result(op, first, second):
-            results.append(single(unit, span))
+            is_summary = unit != SENT and (first.is_summary or second.is_summary)
+            results.append(Amounts((Amount(unit, span, is_summary),)))
     return joined(results)
 
 
@@ -126,7 +136,9 @@ def of_function(call: m.Apply, arguments: Sequence[Amounts]) -> Amounts:
         case "json" | "status" | "int" | "float":
             is_own = name in ("int", "float") and first.own and Amount(SENT) not in first.own
             return single(NUMBER, call.span) if is_own else FROM_SYSTEM
-    return _of_record_function(call, first, others) or _of_declared_result(call)
+    if (found := _of_record_function(call, first, others)) is None:
+        return _of_declared_result(call)
+    return joined((found, *(each.from_summaries() for each in arguments)))
 
 
 def _of_record_function(call: m.Apply, first: Amounts, others: list[Amounts]) -> Amounts | None:
