@@ -10,7 +10,7 @@ from planc.pipeline.diff_snapshots import snapshots
 from planc.tools.diff.compare import compare
 from support import launch
 
-from .compiled import SYSTEM
+from .compiled import HEADER, SYSTEM, Project
 
 pytestmark = pytest.mark.process
 
@@ -147,3 +147,25 @@ def test_diff_ranks_a_change(
     changes = compare(*snapshots(*map(str, roots))).changes
 
     assert {each.verdict.value for each in changes} - {"neutral"} == verdicts, changes
+
+
+@pytest.mark.parametrize(
+    "declaration",
+    [
+        "workload calm { rate LIMIT * 1/s }",
+        "workload own on store {\n client api\n clients LIMIT\n mix total 100%\n }",
+        "client api { timeout LIMIT * 1s }",
+        "cluster store { nodes LIMIT of counter }",
+        'mock billing { GET "/" -> 200 after LIMIT * 1s }',
+    ],
+)
+def test_a_declaration_cannot_use_a_let_of_its_scenario(project: Project, declaration: str) -> None:
+    body = f"let limit = 2\n {declaration}\nrun calm for 1s\nexpect limit == 2"
+    plans = (
+        f'{HEADER}scenario "case" {{\n{body.replace("LIMIT", e)}\n}}\n' for e in ("limit", "2")
+    )
+
+    named, written = project.run(list(plans), executes=False)
+
+    assert "`limit` has no value yet, because a scenario's declarations" in named.messages[0]
+    assert written.verdict == "compiled", written.messages

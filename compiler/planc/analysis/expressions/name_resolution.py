@@ -15,6 +15,7 @@ from planc.model.changes import has_choice, reads_system
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import written_name
+from planc.syntax.variables import bound_names
 from planc_vocabulary.limits import CONSTANT_SIZE
 from planc_vocabulary.measures import MEASURES
 lazy from planc.analysis.names.name_hints import Hint, hint_for_declaration, hint_for_value
@@ -113,6 +114,16 @@ class NameResolver:
         message = f"there is no {what} `{node.id}` here"
         if not self.problems.gives_suggestions:
             self.problems.report("unknown-name", node.span, message)
+            return
+        for let in (each for each in scope.file.scenario_lets if node in bound_names(each.name)):
+            self.problems.report(
+                "unknown-name",
+                node.span,
+                f"`{node.id}` has no value yet, because a scenario's declarations apply before "
+                "its first line runs",
+                help="write the expression itself here, or move the `let` out of the scenario",
+                first=let.name.span,
+            )
             return
         if any(node.id in each.concurrent for each in scope.chain()):
             help = "the lines of `together` run at the same time; use the name after the block"

@@ -195,6 +195,8 @@ class FileSymbols:
     """The keys of the services that a cluster of this file or of its libraries runs."""
     suffix: str = ""
     """The end of each key, if this is one of a plan's configurations."""
+    scenario_lets: tuple[n.Let, ...] = ()
+    """If these are the names of a scenario, its `let` lines, which its declarations cannot see."""
     _sorted: dict[str, tuple[list[Symbol], _Namespaces]] = field(default_factory=dict, init=False)
     """The results of `_by_namespace`, each with the symbols from which it was made."""
 

@@ -49,7 +49,8 @@ class _ScenarioResolver:
         self.position = position
         self.body = SettingsBlock(resolver, "the scenario", node.body)
         self.plan_symbols = file
-        self.visible = replace(file, symbols=dict(file.symbols))
+        lets = tuple(each for each in node.body if isinstance(each, n.Let))
+        self.visible = replace(file, symbols=dict(file.symbols), scenario_lets=lets)
         """The names that its mocks can use, which will include its parameters."""
         self.file = self.with_own_clusters(self.with_own_mocks(file))
         self.scope = Scope(self.file, incomplete=self.body.broken)
@@ -100,7 +101,8 @@ class _ScenarioResolver:
         keys: dict[str, str] = {}
         if self.file is self.plan_symbols:
             self.file = self.scope.file = replace(self.file, symbols=dict(self.file.symbols))
-        visible = replace(self.file, symbols=dict(self.file.symbols))
+        lets = self.visible.scenario_lets
+        visible = replace(self.file, symbols=dict(self.file.symbols), scenario_lets=lets)
         for symbol in case_parameters(self.resolver, self.scope, columns, self.position):
             registry[symbol.key] = visible.symbols[symbol.name] = symbol
             self.visible.symbols[symbol.name] = symbol
@@ -122,9 +124,11 @@ class _ScenarioResolver:
 
     def own_cluster(self, symbol: Symbol) -> m.Cluster | None:
         assert isinstance(symbol.node, n.Cluster)
+        file = replace(self.scope.file, scenario_lets=self.visible.scenario_lets)
+        scope = replace(self.scope, file=file)
         if original := original_of(symbol.node, self.plan_symbols):
-            return changed_cluster(self.resolver, symbol.node, symbol.key, self.scope, original)
-        return cluster(self.resolver, symbol.node, symbol.key, self.scope, own=True)
+            return changed_cluster(self.resolver, symbol.node, symbol.key, scope, original)
+        return cluster(self.resolver, symbol.node, symbol.key, scope, own=True)
 
     # --- the scenario -----------------------------------------------------------------------------
 

@@ -77,6 +77,7 @@ def _scope_of(
     home = original.file
     file = replace(home, symbols=dict(home.symbols), aliases=dict(home.aliases))
     file.incomplete |= scope.file.incomplete
+    file.scenario_lets = scope.file.scenario_lets
     old = {each.id for each in walk(tuple(kept)) if isinstance(each, n.Name)}
     inner = Scope(file, incomplete=scope.is_incomplete())
     for name in (each for each in walk(tuple(given)) if isinstance(each, n.Name)):
