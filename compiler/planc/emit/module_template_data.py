@@ -158,7 +158,7 @@ class ModuleBuilder:
         return Block(tuple(lay_out(Statement(code, f"{name} = ", comment=comment))))
 
     def names_inside(self, node: m.Item) -> Names:
-        keys = list(m.references(node))
+        keys = [*m.references(node), *(node.unpacked_lets if isinstance(node, m.Scenario) else ())]
         loads = tuple(self.names.inline.get(key) for key in keys)
         return self.names.inside((*keys, *m.references(loads)))
 
@@ -219,7 +219,8 @@ class _PlanModule(ModuleBuilder):
         comment = self.marks.comment(node)
         typed = ["s: planc.Scenario", *(f"{each}: planc.Expr" for each in parameters.values())]
         function = signature(f"async def {test}", typed, "None")
-        body = ScenarioBodyWriter(self.names, local, self.marks).body(node)
+        lets = [each for each in map(self.plan.find, node.unpacked_lets) if isinstance(each, m.Let)]
+        body = ScenarioBodyWriter(self.names, local, self.marks).body(node, lets)
         function += with_facts(body, self.plan, node) if self.states_facts else body
         decorator = self.decorator(node, parameters)
         lines: list[str] = []

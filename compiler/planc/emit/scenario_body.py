@@ -1,6 +1,7 @@
 """Code generation that turns a scenario's statements into the body of a pytest function."""
 
 import re
+from collections.abc import Iterable
 
 from planc import model as m
 from planc.emit.action_lowering import Actions, expectation_arguments
@@ -48,7 +49,7 @@ class ScenarioBodyWriter:
         self.exprs = Expressions(self.module, local)
         self.actions = Actions(self.exprs, self.marks)
 
-    def body(self, scenario: m.Scenario) -> list[str]:
+    def body(self, scenario: m.Scenario, unpacked_lets: Iterable[m.Let]) -> list[str]:
         """Return the lines of the test's body."""
         clusters = [
             (self.local.allocate(each.key, identifier(each.name)), each)
@@ -58,6 +59,9 @@ class ScenarioBodyWriter:
         if scenario.body and isinstance(last := scenario.body[-1], m.AfterScenario):
             scenario = scenario.changed(body=scenario.body[:-1])
             self.clean_up(last, scenario)
+        for let in unpacked_lets:
+            whole = Variable(self.module.allocate(let.key, let.name))
+            self.write(call("s.require_parts", Constant(let.name), whole), 1, let, before="")
         for part, statements in sections(scenario):
             if part is None:
                 self.statements(statements, 1)

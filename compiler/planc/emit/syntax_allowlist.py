@@ -76,6 +76,7 @@ SCENARIO = frozenset(
     {
         "run", "over", "do", "call", "http", "exec", "python", "cluster", "wait", "wait_until",
         "mark", "eventually", "stays", "always", "never", "expect", "explore", "play",
+        "require_parts",
         "let", "fetch", "each", "when", "times", "find_largest", "generated", "abort_when",
         "explore_together", "steps", "repeat_until", "refresh", "pick",
         "part", "after_scenario", "keep", "within",

@@ -106,6 +106,8 @@ class Scenario(Item):
     """The mocks that it declares. They are also among `mocks` and the plan's declarations."""
     capabilities: tuple[str, ...] = ()
     """The capabilities that a backend must have, sorted."""
+    unpacked_lets: tuple[str, ...] = ()
+    """Keys of the file-level `let a, b` whose number of items only a run can check."""
     parts: tuple[TitledPart, ...] = ()
     body: tuple[Statement, ...]
 

@@ -306,6 +306,9 @@ class Scenario(Protocol):
     def let(self, name: str, value: Any) -> Expr:
         """Name a value."""
 
+    def require_parts(self, names: str, value: Any) -> None:
+        """Check that the value of a file's `let a, b` has an item for each name."""
+
     async def fetch(self, name: str, value: Any) -> Expr:
         """Name a value for which the nodes must be asked, such as a metric."""
 

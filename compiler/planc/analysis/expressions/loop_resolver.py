@@ -8,6 +8,7 @@ from planc.analysis.expressions.request_values import owner_of_requests
 from planc.analysis.expressions.resolver_base import ResolverBase
 from planc.analysis.expressions.type_compatibility import COMPUTABLE, describe_type, fits
 from planc.analysis.names.scope import Local, Means, Scope
+from planc.model.changes import has_choice
 from planc.syntax import nodes as n
 
 _ITEM_TYPES = (*COMPUTABLE, "text", "bool", "nodes")
@@ -103,6 +104,16 @@ def check_parts(resolver: ResolverBase, name: n.Name, value: m.Expression) -> No
         return
     message = f"`{name.id}` needs a list of {wanted} items, but this {problem}"
     resolver.problems.report("wrong-type", value.span, message, help="write one name for each item")
+
+
+def has_unknown_parts(let: m.Let) -> bool:
+    """Return whether a file's `let` has several names, which `check_parts` cannot vouch for.
+
+    A choice has no value before its first use, which checks it.
+    """
+    if "," not in let.name or isinstance(let.value, m.Unpacked) or has_choice(let.value):
+        return False
+    return "(" in let.name or not (isinstance(let.value, m.ListOf) and let.value.type == "list")
 
 
 def comprehension(

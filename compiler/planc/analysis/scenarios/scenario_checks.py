@@ -7,6 +7,7 @@ from functools import partial
 from planc import model as m
 from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
+from planc.analysis.expressions.loop_resolver import has_unknown_parts
 from planc.analysis.expressions.request_values import check_request_nodes
 from planc.analysis.names.scenario_dependencies import dependencies_of
 from planc.analysis.names.symbol_tables import FileSymbols, Symbol
@@ -103,7 +104,14 @@ class _ScenarioChecker:
             own_clusters=own_clusters,
             mocks=self.mocks(clusters),
             capabilities=tuple(sorted({*each.capabilities for each in injections})),
+            unpacked_lets=self.unpacked_lets(),
         )
+
+    def unpacked_lets(self) -> tuple[str, ...]:
+        """Return those of its file, whether it uses them or not, and those of libraries in use."""
+        own = (each.model for each in self.file.symbols.values() if each.kind == "let")
+        lets = (each for each in (*own, *self.needed) if isinstance(each, m.Let))
+        return tuple(dict.fromkeys(each.key for each in lets if has_unknown_parts(each)))
 
     def mocks(self, clusters: list[m.Cluster]) -> tuple[str, ...]:
         """Return the mocks to start. Nodes find a mock by name, so the scenario's own replace."""

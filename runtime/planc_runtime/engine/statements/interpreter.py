@@ -258,6 +258,9 @@ class Interpreter:
         """
         return self._defined(self._flow.values.let(name, value, caller_location()), value)
 
+    def require_parts(self, names: str, value: Any) -> None:
+        self._flow.values.require_parts(names, value)
+
     async def fetch(self, name: str, value: Any) -> Expr:
         return self._defined(await self._flow.values.fetch(name, value, caller_location()), value)
 

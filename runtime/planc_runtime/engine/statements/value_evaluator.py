@@ -8,6 +8,7 @@ from typing import Any
 
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.statements.starting_nodes import StartingNodes
+from planc_runtime.errors import PlancError
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
 from planc_runtime.interfaces.exchange import RequestFailed
@@ -28,6 +29,7 @@ from planc_runtime.plan.values.evaluation_errors import Missing, Undecided, Wron
 from planc_runtime.plan.values.nodeset import NodeSet, NodeView
 from planc_runtime.plan.values.scope import Scope
 lazy from planc_runtime.plan.expressions.call_results import quotes_in
+lazy from planc_runtime.plan.expressions.loop_items import require_step_parts
 lazy from planc_runtime.plan.statements.rules import loop_values, with_origin
 
 
@@ -41,6 +43,15 @@ class ValueEvaluator:
     def let(self, name: str, value: Any, location: SourceLocation | None) -> NamedValue:
         """Take a value that does not depend on the running system."""
         return self._taken(name, value, self.scope(self._stream(name)), location)
+
+    def require_parts(self, names: str, value: Any) -> None:
+        """Check a file's `let a, b`. Raises WrongType, or else fails the step."""
+        try:
+            whole = _named(names, value, self.scope())
+        except PlancError:
+            # It may need a variable or a cluster that only other scenarios have.
+            return
+        require_step_parts(names, whole)
 
     async def fetch(self, name: str, value: Any, location: SourceLocation | None) -> NamedValue:
         """Take a value. No other task runs between its evaluation and the return."""

@@ -24,6 +24,7 @@ _IGNORED: dict[type[Part], str] = {
     m.Measure: "is_watched",
     m.Member: "is_http_status is_returned_value",
     m.RowDetails: "stored",
+    m.Scenario: "unpacked_lets",
 }
 """The fields that hold a place or a spelling, or that follow from other fields."""
 
