@@ -118,6 +118,12 @@ def deadline_of_a_start(rng: Random) -> Versions:
     return replace(case, after=old), replace(case, after=new)
 
 
+def first_check(rng: Random) -> Versions:
+    """The node dies of many keys, and the stress run that a check brings uses few of them."""
+    case = replace(_quirky(rng, "fills_up"), keys=10_000, seconds=20)
+    return case, case.checking(rng.choice(("expect n1.running", "expect history is linearizable")))
+
+
 KINDS: tuple[Callable[[Random], Versions], ...] = (
     higher_rate,
     more_faults,
@@ -127,4 +133,5 @@ KINDS: tuple[Callable[[Random], Versions], ...] = (
     more_time_to_recover,
     other_pattern,
     deadline_of_a_start,
+    first_check,
 )

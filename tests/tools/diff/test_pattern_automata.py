@@ -1,4 +1,4 @@
-"""The automata agree with Python's engine, and find every combination of matches."""
+"""The automata agree with the engine of a run, and find every combination of matches."""
 
 import itertools
 import re
@@ -7,6 +7,7 @@ from random import Random
 import pytest
 
 from planc.tools.diff.conditions.pattern_automata import has_automaton, matches, witnesses
+from planc_runtime.plan.values.patterns import python_pattern
 
 ATOMS = ("a", "b", "A", ".", "[^a]", r"\d", r"\s", "\n", "^", "$", r"\A", r"\Z")
 TEXTS = ["".join(e) for size in range(5) for e in itertools.product("abA7\n", repeat=size)]
@@ -40,7 +41,7 @@ def test_the_witnesses_have_every_combination_of_matches():
             assert tuple(matches(each, text) for each in patterns) == combination(patterns, text)
 
 
-@pytest.mark.parametrize("text", [r"(a)\1", "a(?=b)", r"\bok", "a++", "[[:alpha:]]", "a{9999}"])
+@pytest.mark.parametrize("text", [r"(a)\1", "a(?=b)", r"\bok", "a++", "[[:alpha:]]", "a{9999}", "(?a:a)"])
 def test_a_pattern_without_an_automaton_gives_no_witnesses(text):
     assert not has_automaton((text, 0))
     assert witnesses([(text, 0), ("a", 0)]) is None
@@ -49,6 +50,16 @@ def test_a_pattern_without_an_automaton_gives_no_witnesses(text):
 def test_the_flags_and_unicode_decide_what_a_class_has():
     assert witnesses([(r"^\d$", 0), ("^[0-9]$", 0)]) == ["", "0", "\N{ARABIC-INDIC DIGIT ZERO}"]
     assert matches(("k", re.IGNORECASE), "\N{KELVIN SIGN}")
+
+
+@pytest.mark.parametrize("flags", ["", "(?i)", "(?a)", "(?ai)", "(?s)"])
+def test_a_class_has_the_characters_that_it_has_in_a_run(flags):
+    # `re` and `regex` disagree on a combining mark, a separator, a superscript and the dotless i.
+    characters = "aAiIk7_ \n\x1c\u0301\u00b2\u0130\u0131\u0660\u212a"
+    for part in (r"\w", r"\W", r"\s", r"[^\S]", r"\d", "[h-l]", "[^h-l_]", "i", "[^k]", "."):
+        text = flags + part
+        accepted = [each for each in characters if python_pattern(text).find(each) is not None]
+        assert [each for each in characters if matches((text, 0), each)] == accepted, text
 
 
 def test_a_search_with_too_many_states_is_given_up():

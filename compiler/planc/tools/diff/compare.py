@@ -43,6 +43,7 @@ from planc.tools.diff.revisions.declaration_usage import DeclarationUsage
 from planc.tools.diff.revisions.revision_snapshot import Revision, Snapshot
 from planc.tools.diff.scenarios.scenario_comparison import (
     compare_inherited,
+    compare_runs,
     compare_severities,
     compare_simulators,
     compare_stress,
@@ -253,6 +254,7 @@ class _Comparator:
             compare_scenarios(differ, old.scenario, new.scenario, severities)
             stress = (old.plan.stress_of(old.scenario), new.plan.stress_of(new.scenario))
             compare_stress(differ, *stress, (old.scenario, new.scenario))
+            compare_runs(differ, old, new)
             if self.matches.files.get(old.plan.path) != new.plan.path:
                 compare_inherited(differ, old, new)
             location = {

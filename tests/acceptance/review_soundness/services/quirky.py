@@ -1,6 +1,7 @@
 """A register whose defects show only under mild conditions, for a short time, or in one field."""
 
 import asyncio
+import os
 import time
 
 from reference import Service, Status
@@ -9,6 +10,7 @@ SLOW = 0.3
 LAG = 0.9
 STATUS_TIME = 0.6
 JAM = 140
+MOST_KEYS = 160
 ROWS = {
     "omits_field": [{"paid": True, "kind": "a", "size": 1}, {"paid": True}],
     "mistypes_field": [{"paid": True, "kind": 7, "size": "1"}],
@@ -31,6 +33,8 @@ class Quirky(Service):
         if self.has("jams") and await self.is_jammed():
             return Status(500)
         self.values[key] = value, time.monotonic()
+        if self.has("fills_up") and len(self.values) > MOST_KEYS:
+            os._exit(1)
         return await self.delay()
 
     async def is_jammed(self):

@@ -11,6 +11,8 @@ from functools import cache, lru_cache
 from importlib import import_module
 from typing import Any
 
+lazy import regex
+
 type Pattern = tuple[str, int]
 """The text and the flags of a regular expression."""
 type _Ranges = tuple[tuple[int, int], ...]
@@ -28,6 +30,15 @@ _UNMATCHED: _State = frozenset()
 _MATCHED: _State = frozenset({(_MATCH, False)})
 _EDGE = ""
 """What stands before the first character and after the last one."""
+_FLAGS = {re.IGNORECASE: "i", re.DOTALL: "s", re.ASCII: "a"}
+_CATEGORIES = {
+    "CATEGORY_DIGIT": r"\d",
+    "CATEGORY_NOT_DIGIT": r"\D",
+    "CATEGORY_SPACE": r"\s",
+    "CATEGORY_NOT_SPACE": r"\S",
+    "CATEGORY_WORD": r"\w",
+    "CATEGORY_NOT_WORD": r"\W",
+}
 
 
 class _Unsupported(Exception):
@@ -172,7 +183,8 @@ class _Automaton:
             case "BRANCH":
                 for each in argument[1]:
                     self._jump(self._sequence(each, node, flags), end)
-            case "SUBPATTERN":
+            # In `regex`, the `a` or `u` of a group does not apply to the case of its letters.
+            case "SUBPATTERN" if not argument[1] & (re.ASCII | re.UNICODE):
                 _, added, removed, inner = argument
                 self._jump(self._sequence(inner, node, (flags | added) & ~removed), end)
             case "MAX_REPEAT" | "MIN_REPEAT":
@@ -205,15 +217,32 @@ def _passages(anchor: str, previous: str, character: str) -> Iterator[bool]:
 
 @cache
 def _ranges_of(op: Any, argument: Any, flags: int) -> _Ranges:
-    """Ask Python which characters a part accepts, because the flags and Unicode decide that."""
+    """Ask the engine of a run which characters a part accepts. Its classes differ from `re`'s."""
     if str(op) == "LITERAL" and not flags & re.IGNORECASE:
         return ((argument, argument + 1),)
-    parser = import_module("re._parser")
-    tree = parser.parse(".+", flags)
-    _, (_, _, repeated) = tree[0]
-    repeated[0] = op, list(argument) if isinstance(argument, tuple) else argument
-    runs = import_module("re._compiler").compile(tree).finditer(_every_character())
-    return tuple(each.span() for each in runs)
+    letters = "".join(letter for flag, letter in _FLAGS.items() if flags & flag)
+    repeated = regex.compile(f"(?{letters}V0){_written(op, argument)}+")
+    return tuple(each.span() for each in repeated.finditer(_every_character()))
+
+
+def _written(op: Any, argument: Any) -> str:
+    """Return the pattern of a part that takes one character, or of a member of a class."""
+    match str(op):
+        case "ANY":
+            return "."
+        case "LITERAL":
+            return f"\\U{argument:08x}"
+        case "NOT_LITERAL":
+            return f"[^\\U{argument:08x}]"
+        case "IN":
+            return f"[{''.join(_written(*each) for each in argument)}]"
+        case "NEGATE":
+            return "^"
+        case "RANGE":
+            return "-".join(_written("LITERAL", each) for each in argument)
+        case "CATEGORY" if str(argument) in _CATEGORIES:
+            return _CATEGORIES[str(argument)]
+    raise _Unsupported
 
 
 @cache

@@ -2,7 +2,10 @@
 tables and statements.
 """
 
+from dataclasses import replace
+
 from planc import model as m
+from planc.model.scenario_facts import facts_of
 from planc.tools.diff.change import (
     DIFFERENT,
     NEUTRAL,
@@ -13,6 +16,7 @@ from planc.tools.diff.change import (
     by_size,
 )
 from planc.tools.diff.change_collector import Differ, Scope
+from planc.tools.diff.conditions.stricter_edit_caveats import always, either
 from planc.tools.diff.declarations import declaration_comparison
 from planc.tools.diff.declarations.adjustment_comparison import compare_adjustments
 from planc.tools.diff.declarations.entity_matching import LocatedScenario
@@ -24,6 +28,7 @@ from planc.tools.diff.statements.block_comparison import compare_blocks
 from planc.tools.diff.statements.known_bug_comparison import compare_known_bugs
 from planc.vocabulary import BACKENDS
 from planc.vocabulary.keywords import SEVERITIES
+from planc_vocabulary.scenario_runs import Run, runs_for
 
 TIMEOUT = 600.0
 """The seconds that a scenario without a `timeout` may take beyond its declared durations."""
@@ -126,6 +131,30 @@ def compare_stress(
     texts = {False: "off", None: "the default", True: "on"}
     verdict = by_size(list(texts).index(old), list(texts).index(new), STRONGER)
     differ.add(verdict, "stress", "`stress`", *items, texts=(texts[old], texts[new]))
+
+
+def compare_runs(differ: Differ, old: LocatedScenario, new: LocatedScenario) -> None:
+    """Stop an edit, such as a first check, after which the load is no longer sent as written."""
+    if not any(
+        (_runs(old, default), _runs(new, default)) == ((Run.DECLARED,), (Run.STRESS,))
+        for default in (True, False)
+    ):
+        return
+    reason = "a stress run replaces the declared run, and sends other keys at other times"
+    for position, each in enumerate(differ.found):
+        if each.change.verdict is STRONGER:
+            differ.found[position] = replace(each, caveat=either(each.caveat, always(reason)))
+            return
+    # The edit is in `steps` or in a flow.
+    titles, texts = (old.scenario.title, new.scenario.title), ("declared", "stress")
+    differ.add(DIFFERENT, "stress", "the run of the load", *titles, texts=texts, reason=reason)
+
+
+def _runs(located: LocatedScenario, default: bool) -> tuple[Run, ...]:
+    """`default` is the backend's setting of `stress`."""
+    stress = located.plan.stress_of(located.scenario)
+    facts = facts_of(located.plan, located.scenario)
+    return runs_for(facts, stress=default if stress is None else stress)
 
 
 def compare_mortality(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
