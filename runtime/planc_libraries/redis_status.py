@@ -25,8 +25,11 @@ async def shard(node: Any) -> dict[str, Any]:
     async with probe(node) as connection:
         replication = _replication(await connection.fields("INFO", "replication"))
         cluster = await connection.fields("CLUSTER", "INFO")
+        own_id, slots = _own_entry(await connection.command("CLUSTER", "NODES"))
     return {
         **replication,
+        "id": own_id,
+        "slots": slots,
         "state": cluster["cluster_state"],
         "nodes": int(cluster["cluster_known_nodes"]),
         "epoch": int(cluster["cluster_current_epoch"]),
@@ -44,6 +47,15 @@ async def sentinel(node: Any) -> dict[str, Any]:
         "replicas": int(line["slaves"]),
         "sentinels": int(line["sentinels"]),
     }
+
+
+def _own_entry(nodes: str) -> tuple[str, list[list[int]]]:
+    """Return a node's id, and the first and last slot of each range that it serves."""
+    entries = (line.split() for line in nodes.splitlines())
+    own = next(each for each in entries if "myself" in each[2].split(","))
+    # A slot that is moving has a second entry, in brackets.
+    ranges = (each.split("-") for each in own[8:] if not each.startswith("["))
+    return own[0], [[int(each[0]), int(each[-1])] for each in ranges]
 
 
 def _replication(info: dict[str, str]) -> dict[str, Any]:

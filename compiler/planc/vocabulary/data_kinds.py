@@ -21,13 +21,16 @@ class Operation:
 @dataclass(frozen=True)
 class DataKind:
     operations: tuple[Operation, ...]
-    workload: tuple[str, ...]
+    mix: str
+    """The shares of the operations. It is empty if they are equal."""
     checks: tuple[str, ...]
     """The statements that follow each load."""
     contract: str
     """What the checks assume about the operations."""
     table: str
     """The columns of the table that the SQL statements use, if the plan creates one."""
+    keys: int = 0
+    """The number of keys of the workload, or 0 if the operations have none."""
     has_missing_keys: bool = True
     has_leader: bool = True
     has_copies: bool = True
@@ -39,6 +42,11 @@ class DataKind:
     @property
     def has_changes(self) -> bool:
         return any(each.name not in READING_VERBS for each in self.operations)
+
+    @property
+    def keyed_write(self) -> str | None:
+        """The name of the operation that gives one key a value, which a later read returns."""
+        return next((each.name for each in self.operations if each in (_WRITE, APPEND)), None)
 
 
 _RETURNS, _FAILS = "returns TODO", "fails when TODO"
@@ -144,6 +152,14 @@ TRANSACTION = Operation(
     "transaction of read, append",
     _RETURNS,
 )
+OWNERS = Operation(
+    "owners",
+    ("k",),
+    'GET "/{TODO}/{k}" returns json',
+    "[TODO, k] returns reply",
+    'query "select {TODO} as node where k = {k}" returns rows.node',
+    _RETURNS,
+)
 _ISSUE = Operation(
     "issue",
     ("v",),
@@ -164,40 +180,42 @@ _READ_RUNS = Operation(
     _RETURNS,
 )
 
-_KEYS = "keys 5 uniform"
 _DURABLE = "expect no acknowledged write is lost"
 _CONSISTENT = ("expect history is linearizable", _DURABLE)
 _TEXTS, _LISTS = "k text primary key, v text", "k text primary key, v bigint[]"
 
 READS_AND_WRITES = DataKind(
-    (_READ, _WRITE), (_KEYS,), _CONSISTENT, "A read returns the string that was written.", _TEXTS
+    (_READ, _WRITE), "", _CONSISTENT, "A read returns the string that was written.", _TEXTS, keys=5
 )
 """The default, which every store has."""
 DATA_KINDS = {
     "registers": DataKind(
         (_READ, _WRITE, _CAS, _DELETE),
-        ("mix read 45%, write 30%, cas 20%, delete 5%", _KEYS),
+        "read 45%, write 30%, cas 20%, delete 5%",
         _CONSISTENT,
         "A read returns the string that was written. `cas` fails unless the key holds `old`.",
         _TEXTS,
+        keys=5,
     ),
     "log": DataKind(
         (APPEND, READ_LIST),
-        ("mix append 70%, read 30%", _KEYS),
+        "append 70%, read 30%",
         _CONSISTENT,
         "A read returns the list of all entries of the log `k`, the oldest first.",
         _LISTS,
+        keys=5,
     ),
     "queue": DataKind(
         (_ENQUEUE, _DEQUEUE),
-        ("mix enqueue 60%, dequeue 40%", "keys 2 uniform"),
+        "enqueue 60%, dequeue 40%",
         ("expect history is at-least-once",),
         "`dequeue` takes one message, or returns none. Expect `exactly-once` if you promise it.",
         "k text, v text primary key",
+        keys=2,
     ),
     "set": DataKind(
         (_ADD, _READ_SET),
-        ("mix add 95%, read 5%",),
+        "add 95%, read 5%",
         ("expect history is set-total", _DURABLE),
         "A read returns the list of all elements, in any order. It may lag until the faults end.",
         "v text primary key",
@@ -207,27 +225,29 @@ DATA_KINDS = {
     "lock": DataKind(
         (_ACQUIRE, _RELEASE),
         # With fewer locks or more releases, the holders give up all of them during an outage.
-        ("mix acquire 75%, release 25%", "keys 10 uniform"),
+        "acquire 75%, release 25%",
         ("expect history is mutually-exclusive",),
         "`acquire` fails while the lock is held. If locks expire, give it a parameter `ttl`.\n"
         "If they belong to a session, add its timeout, as in `lease for 10s per session`,\n"
         "and let the session expire instead of closing it.",
         _TEXTS,
+        keys=10,
         has_missing_keys=False,
     ),
     "map": DataKind(
         (_READ, _WRITE, _DELETE),
-        # With few keys, later writes would repair each change that a node has missed.
-        ("mix read 30%, write 45%, delete 25%", "keys 100 uniform"),
+        "read 30%, write 45%, delete 25%",
         ("expect history is replicas-equal", _DURABLE),
         "A read returns the string that was written. It may lag until the faults end.",
         _TEXTS,
+        # With few keys, later writes would repair each change that a node has missed.
+        keys=100,
         has_leader=False,
         first_call='write("start", "1")',
     ),
     "ids": DataKind(
         (_ISSUE,),
-        ("mix issue 100%",),
+        "issue 100%",
         ("expect history is unique-ids",),
         "`issue` returns a new id. `v` is a new string, in case the request needs a name.",
         "id bigserial primary key, v text",
@@ -237,7 +257,7 @@ DATA_KINDS = {
     ),
     "jobs": DataKind(
         (_SUBMIT, _READ_RUNS),
-        ("mix add 90%, read 10%",),
+        "add 90%, read 10%",
         (
             # It ends when the last job has run, whereas the final reads wait only for 10 s.
             "expect every acknowledged kv.add appears at least once in call kv.read() within 1min",
@@ -253,7 +273,7 @@ DATA_KINDS = {
     ),
     "cron": DataKind(
         (_READ_RUNS,),
-        ("mix read 100%",),
+        "read 100%",
         (
             "wait until call kv.read() within 30s",
             "let runs = call kv.read()",
@@ -270,10 +290,11 @@ DATA_KINDS = {
     ),
     "transactions": DataKind(
         (TRANSACTION,),
-        ("mix txn 100%", "keys 10 uniform"),
+        "txn 100%",
         ("expect history is strict-serializable", _DURABLE),
         '`txn` gets [["append", k, 7], ["r", k, none]], and returns that with each list it read.',
         _LISTS,
+        keys=10,
         has_missing_keys=False,
     ),
 }

@@ -309,6 +309,210 @@ sentinel_admin = planc.client(
     connect={"password": planc.var("node")["password"]},
 )
 
+# > client shard_admin over redis on port redis {
+shard_admin = planc.client(
+    "shard_admin",
+    over="redis",
+    folder="@planc",
+    port="redis",
+    operations=[
+        planc.operation(
+            "execute",
+            ["words"],
+            planc.redis(rest=planc.var("words")),
+            returns=planc.var("reply"),
+        ),
+    ],
+    route="each",
+    connect={"password": planc.var("node")["password"]},
+)
+
+
+# > steps move_slot(key, source, target) {
+def move_slot(key: planc.Expr, source: planc.Expr, target: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "move_slot",
+        planc.block(
+            ["slot", "source_id", "target_id", "set_slot", "migrate", "batch"],
+            lambda slot, source_id, target_id, set_slot, migrate, batch: planc.sequence(
+                # > let slot = call shard_admin.execute(["CLUSTER", "KEYSLOT", key]) on source until true within 30s
+                planc.do_let(
+                    slot,
+                    planc.do_wait_until(
+                        planc.polls(
+                            planc.do_call(
+                                shard_admin,
+                                "execute",
+                                planc.items(["CLUSTER", "KEYSLOT", key]),
+                                on=source,
+                            ),
+                            True,
+                            name="slot",
+                        ),
+                        within=planc.quantity("30s"),
+                    ),
+                ),
+                # > let source_id = call shard_admin.execute(["CLUSTER", "MYID"]) on source until true within 30s
+                planc.do_let(
+                    source_id,
+                    planc.do_wait_until(
+                        planc.polls(
+                            planc.do_call(
+                                shard_admin,
+                                "execute",
+                                ["CLUSTER", "MYID"],
+                                on=source,
+                            ),
+                            True,
+                            name="source_id",
+                        ),
+                        within=planc.quantity("30s"),
+                    ),
+                ),
+                # > let target_id = call shard_admin.execute(["CLUSTER", "MYID"]) on target until true within 30s
+                planc.do_let(
+                    target_id,
+                    planc.do_wait_until(
+                        planc.polls(
+                            planc.do_call(
+                                shard_admin,
+                                "execute",
+                                ["CLUSTER", "MYID"],
+                                on=target,
+                            ),
+                            True,
+                            name="target_id",
+                        ),
+                        within=planc.quantity("30s"),
+                    ),
+                ),
+                # > let set_slot = ["CLUSTER", "SETSLOT", slot]
+                planc.do_let(set_slot, planc.items(["CLUSTER", "SETSLOT", slot])),
+                # > wait until call shard_admin.execute([*set_slot, "IMPORTING", source_id]) on target within 30s
+                planc.do_wait_until(
+                    planc.succeeds(
+                        planc.do_call(
+                            shard_admin,
+                            "execute",
+                            planc.list_(
+                                set_slot,
+                            )
+                            + planc.items(["IMPORTING", source_id]),
+                            on=target,
+                        ),
+                    ),
+                    within=planc.quantity("30s"),
+                ),
+                # > wait until call shard_admin.execute([*set_slot, "MIGRATING", target_id]) on source within 30s
+                planc.do_wait_until(
+                    planc.succeeds(
+                        planc.do_call(
+                            shard_admin,
+                            "execute",
+                            planc.list_(
+                                set_slot,
+                            )
+                            + planc.items(["MIGRATING", target_id]),
+                            on=source,
+                        ),
+                    ),
+                    within=planc.quantity("30s"),
+                ),
+                # > let migrate = ["MIGRATE", target.ip, target.ports.redis, "", 0, 1000, "REPLACE", "KEYS"]
+                planc.do_let(
+                    migrate,
+                    planc.items(
+                        [
+                            "MIGRATE",
+                            target["ip"],
+                            target["ports"]["redis"],
+                            "",
+                            0,
+                            1000,
+                            "REPLACE",
+                            "KEYS",
+                        ],
+                    ),
+                ),
+                # > let batch = [key]
+                planc.do_let(batch, planc.items([key])),
+                # > repeat until count(batch) == 0 within 5min {
+                planc.repeat_until(
+                    planc.count(batch) == 0,
+                    planc.quantity("5min"),
+                    planc.block(
+                        ["rest"],
+                        lambda rest: planc.sequence(
+                            # > wait 100ms
+                            planc.do_wait(planc.quantity("100ms")),
+                            # > wait until call shard_admin.execute([*migrate, *batch]) on source within 30s
+                            planc.do_wait_until(
+                                planc.succeeds(
+                                    planc.do_call(
+                                        shard_admin,
+                                        "execute",
+                                        planc.list_(migrate) + planc.list_(batch),
+                                        on=source,
+                                    ),
+                                ),
+                                within=planc.quantity("30s"),
+                            ),
+                            # > wait 100ms
+                            planc.do_wait(planc.quantity("100ms")),
+                            # > let rest = call shard_admin.execute(["CLUSTER", "GETKEYSINSLOT", slot, 100]) on source until true within 30s
+                            planc.do_let(
+                                rest,
+                                planc.do_wait_until(
+                                    planc.polls(
+                                        planc.do_call(
+                                            shard_admin,
+                                            "execute",
+                                            planc.items(
+                                                ["CLUSTER", "GETKEYSINSLOT", slot, 100],
+                                            ),
+                                            on=source,
+                                        ),
+                                        True,
+                                        name="rest",
+                                    ),
+                                    within=planc.quantity("30s"),
+                                ),
+                            ),
+                            # > set batch = rest
+                            planc.do_set(batch, rest),
+                        ),
+                    ),
+                ),
+                # > wait until call shard_admin.execute([*set_slot, "NODE", target_id]) on target within 30s
+                planc.do_wait_until(
+                    planc.succeeds(
+                        planc.do_call(
+                            shard_admin,
+                            "execute",
+                            planc.list_(set_slot) + planc.items(["NODE", target_id]),
+                            on=target,
+                        ),
+                    ),
+                    within=planc.quantity("30s"),
+                ),
+                # > wait until call shard_admin.execute([*set_slot, "NODE", target_id]) on source within 30s
+                planc.do_wait_until(
+                    planc.succeeds(
+                        planc.do_call(
+                            shard_admin,
+                            "execute",
+                            planc.list_(set_slot) + planc.items(["NODE", target_id]),
+                            on=source,
+                        ),
+                    ),
+                    within=planc.quantity("30s"),
+                ),
+            ),
+        ),
+    )
+
+
 # > cluster valkey_nodes {
 valkey_nodes = planc.cluster(
     "valkey_nodes",

@@ -22,6 +22,8 @@ UNSAFE = {
     "postgres": ("synchronous_commit", '"off"'),
     "rabbitmq": ("queue_type", '"classic"'),
     "redis": ("appendfsync", '"everysec"'),
+    "redis-cluster": ("config", '"cluster-require-full-coverage yes"'),
+    "valkey-cluster": ("config", '"cluster-require-full-coverage yes"'),
     "valkey": ("appendfsync", '"everysec"'),
 }
 
@@ -75,4 +77,6 @@ def test_a_starter_fails_with_the_unsafe_value(system: str, tmp_path: Path) -> N
     expectations = (e for path in summaries for e in json.loads(path.read_text())["expectations"])
     # A server that does not start again shows no loss. Only etcd loses the list of its members too.
     wanted = {"safety", "liveness"} if system == "etcd" else {"safety"}
+    if system.endswith("-cluster"):
+        wanted = {"service"}  # This setting costs availability, and loses nothing.
     assert wanted & {e["concern"] for e in expectations if e["result"] == "failed"}, done.stdout

@@ -24,6 +24,7 @@ lazy from planc.cli.init import command_route, compose_route
 lazy from planc.cli.init.command_route import options_of
 lazy from planc.cli.init.secret_notices import keep_variables
 lazy from planc.init.cluster.cluster_plan import cluster_plan
+lazy from planc.init.cluster.shard_scenarios import Shards
 lazy from planc.init.printable_text import printable
 lazy from planc.init.project_files import project_settings, unused_folder
 lazy from planc.init.service.library_secrets import secrets_of, without_secrets
@@ -114,6 +115,17 @@ def main(arguments: Sequence[str]) -> int:
         help="write a plan to fill in for a replicated system, whose N nodes each run --command",
     )
     parser.add_argument(
+        "--shards",
+        type=int,
+        metavar="N",
+        help="with --nodes: the number of groups of nodes among which the keys are divided",
+    )
+    parser.add_argument(
+        "--reshard",
+        metavar="COMMAND",
+        help="with --shards: moves keys between two shards, as in 'move {source.ip} {target.ip}'",
+    )
+    parser.add_argument(
         "--data",
         choices=DATA_KINDS,
         metavar="KIND",
@@ -151,8 +163,15 @@ def main(arguments: Sequence[str]) -> int:
             "--load learns from your own running service",
             "leave out --load, or else --example, --system, --no-start and --nodes",
         )
+    if given.reshard is not None and given.shards is None:
+        raise UsageError("--reshard moves keys between shards", "add --nodes 6 --shards 3")
     if given.nodes is not None:
         return _init_cluster(folder, given)
+    if given.shards is not None:
+        raise UsageError(
+            "--shards divides the --nodes of your own --command",
+            "add --nodes 6, or leave it out and write --system redis-cluster or valkey-cluster",
+        )
     if given.data or given.client or given.port:
         raise UsageError(
             "--data, --client and --port describe a replicated system", "add --nodes 3"
@@ -213,7 +232,8 @@ def _init_cluster(folder: Path, given: Namespace) -> int:
     options = options_of(given)
     data = DATA_KINDS.get(given.data, READS_AND_WRITES)
     wiring = wire(root, options.databases) if options.databases else Wiring()
-    plan = cluster_plan(root, options, wiring, given.nodes, data, given.client, given.port)
+    shards = None if given.shards is None else Shards(given.shards, given.nodes, given.reshard)
+    plan = cluster_plan(root, options, wiring, given.nodes, data, given.client, given.port, shards)
     plan, secrets = without_secrets(plan, secrets_of(options))
     config, texts = project_settings(root, BACKEND)
     path = f"{config.plans}/cluster.plan"

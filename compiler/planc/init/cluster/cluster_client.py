@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
-from planc.vocabulary.data_kinds import APPEND, READ_LIST, TRANSACTION, DataKind, Operation
+from planc.vocabulary.data_kinds import APPEND, OWNERS, READ_LIST, TRANSACTION, DataKind, Operation
 from planc_vocabulary.operation_verbs import LOCAL_READ
 
 
@@ -33,6 +33,7 @@ class ClusterClient:
     port: str
     program: str | None
     """The command of a client program, as a string of the plan."""
+    is_sharded: bool = False
 
     @classmethod
     def for_ports(cls, ports: Sequence[str], data: DataKind, program: str | None) -> ClusterClient:
@@ -54,7 +55,7 @@ class ClusterClient:
 
     def blocks(self) -> Iterator[str]:
         yield from (f"# {line}" for line in self.data.contract.splitlines())
-        if self.data.has_leader:
+        if self.data.has_leader and not self.is_sharded:
             yield "# Add `route leader` if only the leader promises fresh reads."
         if self.program is not None:
             yield "# docs/how-to/write-a-client.md has the program's protocol, and examples."
@@ -100,6 +101,8 @@ class ClusterClient:
             yield f"{each.name}({parameters}) {self._request(each)}"
         if self.data.has_copies:
             yield from self._local_read()
+        if self.is_sharded:
+            yield from self._owners()
         if self.data.has_missing_keys and self.protocol is Protocol.HTTP and not self.program:
             yield from ("# The error for a missing key, such as: code == 404", "absent when TODO")
 
@@ -112,6 +115,16 @@ class ClusterClient:
             line = f"{LOCAL_READ}({', '.join(read.parameters)}) {request}".rstrip()
             # Only the team knows whether a request that needs no change is a local one.
             yield line if "TODO" in request else f"# {line}"
+
+    def _owners(self) -> Iterator[str]:
+        line = f"{OWNERS.name}(k) {self._request(OWNERS)}".rstrip()
+        yield "# The names or addresses of the nodes that hold a key, with its replicas."
+        if self.protocol is Protocol.REDIS and self.program is None:
+            yield "# planc needs no such operation if the nodes answer CLUSTER SLOTS."
+            line = f"# {line}"
+        elif self.protocol is Protocol.HTTP and self.program is None:
+            yield "# Delete it if a node redirects the keys of other shards, as with 307 or 421."
+        yield line
 
     def _request(self, operation: Operation) -> str:
         if self.program is not None:

@@ -5,7 +5,6 @@ user has described the API.
 """
 
 import re
-import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -15,29 +14,20 @@ from planc.errors import UsageError
 from planc.init.cluster.cluster_client import ClusterClient
 from planc.init.cluster.cluster_ports import ClusterPorts
 from planc.init.cluster.cluster_scenarios import scenario_lines
-from planc.init.service.library_printer import (
-    RESTART,
-    SANDBOX,
-    SHELL_SYNTAX,
-    database_lines,
-)
-from planc.init.service.shell_lines import PROGRAM_FILE
+from planc.init.cluster.command_texts import NODE_VALUE, command_text, from_root, plain_text
+from planc.init.cluster.shard_scenarios import Shards, shard_scenario_lines
+from planc.init.service.library_printer import RESTART, SANDBOX, database_lines
 from planc.init.service.start_options import StartOptions
 from planc.init.service.wiring import Wiring
 from planc.source.load import from_text
 from planc.syntax import parse
-from planc.syntax.printer import literal, printed
-from planc.syntax.printer.generated_nodes import text, verbatim
+from planc.syntax.printer import literal
 from planc.tools.format import format_source
 from planc.vocabulary.data_kinds import READS_AND_WRITES, DataKind
 from planc_vocabulary.limits import LOCAL_NODES
 
 _FEWEST_NODES = 3
 """A smaller cluster has no majority while a node is cut off."""
-_VALUE = re.compile(
-    r"((?<!\$)\{(?:node\.|port\.|first\.|project\b|peers |if )(?:[^{}]|\{[^{}]*\})*\})"
-)
-"""An interpolation of the plan. Other braces, as of JSON or a shell, are literal."""
 _PORT = re.compile(r"\bport\.([A-Za-z_]\w*)")
 _PLAN = Template("""\
 # Replace each TODO. See docs/how-to/test-a-replicated-system.md in planc's manual.
@@ -63,6 +53,7 @@ $damage
 cluster store {
   nodes $count of server
   $depends
+$forming
 }
 
 $clients
@@ -71,7 +62,7 @@ workload traffic on store {
   client kv
   clients $processes
   think $think
-  $workload
+  $mix$keys
 }
 $scenarios
 """)
@@ -82,6 +73,9 @@ _ROLE = """\
 _DAMAGE = """
   # To promise that damage to one node's files is neither served nor spread:
   # tolerates delays, restart, crash, lose unsynced, flip bits, truncate, delete with {} down"""
+_FORMING = """\
+  # If a command divides the keys among the running nodes, adapt this line:
+  # after ready { exec "admin create {each of store.ip}" on n1 }"""
 _MIGRATION = "migration"
 
 
@@ -93,6 +87,7 @@ def cluster_plan(
     data: DataKind = READS_AND_WRITES,
     client_program: str | None = None,
     fixed_ports: Sequence[str] = (),
+    shards: Shards | None = None,
 ) -> str:
     """Return the plan for `count` nodes that run the first command. Raises UsageError."""
     options.check()
@@ -101,10 +96,13 @@ def cluster_plan(
             f"--nodes must be from {_FEWEST_NODES} to {LOCAL_NODES.most:g}, but is {count}",
             "write --nodes 3, or leave it out for a service with one node",
         )
-    values = [*_VALUE.findall(word) for word in options.words()]
+    if shards is not None:
+        shards.check(data)
+    values = [*NODE_VALUE.findall(word) for word in options.words()]
     ports = ClusterPorts.of(_PORT.findall(" ".join(values)), fixed_ports)
-    program = _command(_from_root(root, client_program)) if client_program else None
+    program = command_text(from_root(root, client_program)) if client_program else None
     client = ClusterClient.for_ports(list(ports.numbers), data, program)
+    client = replace(client, is_sharded=shards is not None)
     stores = [each.service for each in wiring.databases]
     # Without a store, a node runs in its data directory, so it may keep files without naming it.
     keeps_files = not stores or "{node.data}" in " ".join(values)
@@ -112,6 +110,10 @@ def cluster_plan(
     needed = [*stores, *[f"{_MIGRATION} completed"] * bool(migrations)]
     own = replace(options, setups=[each for each in options.setups if each not in migrations])
     files = [] if stores else _named_files(root, options.commands[0])
+    if shards is None:
+        keys, scenarios = data.keys, scenario_lines(client, stores, keeps_files=keeps_files)
+    else:
+        keys, scenarios = max(data.keys, shards.keys), shard_scenario_lines(root, client, shards)
     plan = _PLAN.substitute(
         stores="\n".join(
             (*database_lines(wiring.databases), *_migration(root, migrations, options, wiring))
@@ -126,8 +128,10 @@ def cluster_plan(
         role=_ROLE.format(status=client.status) if data.has_leader else "",
         clients="\n".join(client.blocks()),
         processes=2 * count,
-        workload="\n".join(data.workload),
-        scenarios="\n".join(scenario_lines(client, stores, keeps_files=keeps_files)),
+        mix=f"mix {data.mix}\n" if data.mix else "",
+        keys=f"keys {keys} uniform" if keys else "",
+        forming=_FORMING if shards else "",
+        scenarios="\n".join(scenarios),
     )
     if problems := parse(from_text(plan))[1]:
         raise UsageError(
@@ -140,16 +144,16 @@ def cluster_plan(
 def _launch(root: Path, options: StartOptions, wiring: Wiring) -> Iterator[str]:
     # A node that has lost its lease often exits, and relies on its supervisor.
     yield from (SANDBOX, RESTART) if wiring.databases else ()
-    yield from (f"build command {_command(each)}" for each in options.builds)
-    yield from (f"setup {_command(_from_root(root, each))}" for each in options.setups)
-    yield f"command {_command(_from_root(root, options.commands[0]), takes_args=True)}"
+    yield from (f"build command {command_text(each)}" for each in options.builds)
+    yield from (f"setup {command_text(from_root(root, each))}" for each in options.setups)
+    yield f"command {command_text(from_root(root, options.commands[0]), takes_args=True)}"
     yield from _variables(options, wiring)
 
 
 def _variables(options: StartOptions, wiring: Wiring) -> Iterator[str]:
     yield from (f"env from {literal(each)}" for each in wiring.env_files)
     variables = {name: literal(value) for name, value in wiring.variables.items()}
-    variables |= {name: _text(value) for name, value in options.variables.items()}
+    variables |= {name: plain_text(value) for name, value in options.variables.items()}
     yield from (f"env {name} = {value}" for name, value in variables.items())
 
 
@@ -159,42 +163,19 @@ def _migration(
     """Yield a job that prepares the stores. As a `setup`, it would run on all nodes at once."""
     if not commands:
         return
-    command = _command(" && ".join(_from_root(root, each) for each in commands))
-    shared = {name: value for name, value in options.variables.items() if not _VALUE.search(value)}
+    command = command_text(" && ".join(from_root(root, each) for each in commands))
+    shared = {
+        name: value for name, value in options.variables.items() if not NODE_VALUE.search(value)
+    }
     yield from ("", f"service {_MIGRATION}_process {{", SANDBOX, "job", f"command {command}")
     yield from (*_variables(replace(options, variables=shared), wiring), "}")
     yield from ("", f"cluster {_MIGRATION} {{", f"nodes 1 of {_MIGRATION}_process as {_MIGRATION}")
     yield from (f"depends on {', '.join(each.service for each in wiring.databases)}", "}")
 
 
-def _from_root(root: Path, line: str) -> str:
-    """Anchor the project's programs, because a node runs in its own data directory."""
-
-    def anchored(match: re.Match[str]) -> str:
-        word = match[0]
-        is_program = "/" in word and match.start() == 0
-        is_script = PROGRAM_FILE.fullmatch(word) and ("/" in word or (root / word).is_file())
-        return f"{{project}}/{word.removeprefix('./')}" if is_program or is_script else word
-
-    return re.sub(r"(?<!\S)[\w.][\w./-]*(?!\S)", anchored, line.strip())
-
-
 def _named_files(root: Path, line: str) -> list[str]:
     """Return the project's files that a command would look for in the node's data directory."""
-    arguments = _from_root(root, line).partition(" ")[2]
+    arguments = from_root(root, line).partition(" ")[2]
     words = re.findall(r"""(?<![^\s='"])[\w.][\w./-]*(?![^\s'"])""", arguments)
     paths = (Path(word) for word in words if (root / word).is_file())
     return list(dict.fromkeys(each.as_posix() for each in paths if ".." not in each.parts))
-
-
-def _command(line: str, *, takes_args: bool = False) -> str:
-    if not SHELL_SYNTAX.search(_VALUE.sub("", line)):
-        return _text(line)
-    return _text(
-        shlex.join(["sh", "-c", f'{line} "$@"', "sh"] if takes_args else ["sh", "-c", line])
-    )
-
-
-def _text(line: str) -> str:
-    parts = (verbatim(e[1:-1]) if _VALUE.fullmatch(e) else e for e in _VALUE.split(line))
-    return printed(text(*parts))
