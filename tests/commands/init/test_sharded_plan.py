@@ -34,7 +34,7 @@ def write_plan(bug, nodes=6):
         r"leader when TODO": "leader when status.leads",
         r"absent when TODO": "fail on 503",
         # The simulator runs no commands.
-        r'exec "move .* timeout 1min': 'http POST "/take/{key}" on leader(target)',
+        r'exec "move .* timeout 5min': 'http POST "/take/{key}" on leader(target)',
         r"40ms": "200ms",
         r"failover_time = 20s": "failover_time = 5s",
     }

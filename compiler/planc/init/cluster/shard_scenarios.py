@@ -171,7 +171,7 @@ def shard_scenario_lines(root: Path, client: ClusterClient, shards: Shards) -> I
     leaders = [f"wait until count(leaders(store)) == {shards.count} within 30s"]
     head = "leader" if data.has_leader else "first"
     command = '"{TODO}"' if shards.move is None else move_text(from_root(root, shards.move), head)
-    move = f"wait until exec {command} on host timeout 1min within 2min"
+    move = f"wait until exec {command} on host timeout 5min within 10min"
     values = {
         "keys": shards.keys,
         "set_up": "\n  ".join([*leaders * data.has_leader, *client.set_up]),
