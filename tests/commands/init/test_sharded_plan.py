@@ -106,21 +106,23 @@ def test_the_plan_compiles_with_its_commented_scenarios(kind, protocol):
 
 
 @pytest.mark.parametrize(
-    ("command", "written"),
+    ("command", "written", "parameters"),
     [
         (
             "bin/move {source.status.id} {target.ip}:{port.http}",
             '"{project}/bin/move {leader(source).status.id}'
             ' {leader(target).ip}:{leader(source).ports.http}"',
+            "source, target",
         ),
-        ("fix; move ${HOME} {key}", "\"sh -c 'fix; move ${{HOME}} {key}'\""),
+        ("fix; move ${HOME} {key}", "\"sh -c 'fix; move ${{HOME}} {key}'\"", "keys"),
     ],
 )
-def test_the_command_that_moves_keys_keeps_its_meaning(command, written):
+def test_the_command_that_moves_keys_keeps_its_meaning(command, written, parameters):
     assert main([*START, "--nodes", "6", "--shards", "3", "--reshard", command]) == 0
 
     assert f"exec {written} on host" in PLAN.read_text()
     assert ("for key in keys {" in PLAN.read_text()) == ("{key}" in command)
+    assert f"steps move_keys({parameters}, host)" in PLAN.read_text()
 
 
 @pytest.mark.parametrize(

@@ -94,9 +94,9 @@ scenario "a shard is cut off" {
 }
 """)
 _MOVE = Template("""\
-# Runs on `host`, and moves at least half of the `keys` from the shard `source` to `target`.
+# Runs on `host`, and moves at least half of the keys of the shard `source` to `target`.
 # After a crash the command runs again, so it must finish a move that was interrupted.
-steps move_keys(keys, source, target, host) {
+steps move_keys($parameters) {
   $move
 }
 
@@ -109,9 +109,10 @@ scenario "keys move, and {side} crashes" for side in ["no node", "their source",
   let keys = [key for key in busy + samples if count(owners(store, key) - source) == 0]
   let target = owners(store, first([key for key in samples if key not in keys]))
   let victim = $head(if side == "their source" then source else target)
+  let host = first(store - victim)
   run traffic {
     at 1s {
-      move_keys(keys, source, target, first(store - victim))
+      move_keys($parameters)
       wait 5s
     }
     when side != "no node" {
@@ -170,15 +171,21 @@ def shard_scenario_lines(root: Path, client: ClusterClient, shards: Shards) -> I
     data = client.data
     leaders = [f"wait until count(leaders(store)) == {shards.count} within 30s"]
     head = "leader" if data.has_leader else "first"
-    command = '"{TODO}"' if shards.move is None else move_text(from_root(root, shards.move), head)
+    line = "{source.ip} {target.ip}" if shards.move is None else shards.move
+    command = move_text(from_root(root, line), head)
+    if shards.move is None:
+        command = command.replace('"', '"{TODO} ', 1)
     move = f"wait until exec {command} on host timeout 5min within 10min"
+    # `planc lint` reports a parameter that the command does not use.
+    uses = {"keys": "{key}" in line, "source": "(source)" in command, "target": "{target." in line}
     values = {
         "keys": shards.keys,
         "set_up": "\n  ".join([*leaders * data.has_leader, *client.set_up]),
         "write": data.keyed_write,
         "head": head,
         "checks": "\n  ".join(data.checks),
-        "move": f"for key in keys {{\n{move}\n}}" if "{key}" in (shards.move or "") else move,
+        "move": f"for key in keys {{\n{move}\n}}" if uses["keys"] else move,
+        "parameters": ", ".join([*(name for name, is_used in uses.items() if is_used), "host"]),
     }
     has_replicas = shards.nodes > shards.count
     yield ""
