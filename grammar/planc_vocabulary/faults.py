@@ -293,6 +293,8 @@ SELF_HEALING = kinds_with(Trait.RESTARTS) | {kind for kind, e in FAULTS.items() 
 """The faults that are over when their statement has finished, unless it has a `for`."""
 BETWEEN_SIDES = frozenset(kind for kind in PARTITIONS if FAULTS[kind].slots.count("nodes") > 1)
 """The partitions whose statement names each side."""
+RANDOM_FAULTS = frozenset(kind for kind in kinds_of("link") if FAULTS[kind].amount == "percent")
+"""The faults that hit a share of the packets."""
 CLOCK_SHIFTS = frozenset(kind for kind in kinds_of("clock") if FAULTS[kind].amount == "duration")
 """The faults that set the wall clock to another time, instead of changing its speed."""
 DAMAGING = frozenset(kind for kind in kinds_of("disk") if not FAULTS[kind].lasts)

@@ -4,16 +4,21 @@ A cluster that is not sharded, or whose shards planc cannot see, has no entry.
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Hashable, Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import verb_of
+from planc_vocabulary.operation_verbs import VERBS
 
 Shard = tuple[str, ...]
 """The display names of a key's primary and replicas."""
 Key = str | int
+
+KEYS_PER_NODE = 10
+"""A sample with this many keys for each node misses a shard once in 20,000 times."""
 
 
 @dataclass(slots=True)
@@ -25,6 +30,11 @@ class Shards:
 
     def __bool__(self) -> bool:
         return bool(self.members)
+
+    @property
+    def present(self) -> set[str]:
+        """The nodes that own some key now."""
+        return {*shards[-1] for keys in self._owners.values() for shards in keys.values()}
 
     def add(self, cluster: str, shard: Shard, keys: Iterable[str]) -> None:
         """Enter the latest owners of some keys, each of which `name_of` has named."""
@@ -54,10 +64,17 @@ def name_of(key: object) -> str:
 
 def keys_of(operation: Operation) -> list[Key]:
     """Return the key of an operation, or those of a transaction's steps."""
-    if not operation.args:
+    verb, keys = verb_of(operation), [operation.key]
+    if verb == "txn" and operation.args:
+        steps = normalize_operation(operation).args[0]
+        keys = [each[1] for each in steps if len(each) > 1] if operation.workload else []
+    elif not _has_key(operation, verb):
         return []
-    normalized = normalize_operation(operation)
-    keys: list[Hashable] = [operation.key]
-    if normalized.f == "txn" and operation.workload:
-        keys = [key for _, key, _ in normalized.args[0]]
     return [each for each in keys if isinstance(each, str | int)]
+
+
+def _has_key(operation: Operation, verb: str) -> bool:
+    if operation.means is not None:
+        return operation.means.key is not None
+    # An operation on the only collection has just a value.
+    return len(operation.args) > (verb in VERBS and "value" in VERBS[verb].roles)

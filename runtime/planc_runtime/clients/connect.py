@@ -20,6 +20,7 @@ lazy from planc_runtime.clients.flows.flow_connection import FlowConnection
 lazy from planc_runtime.clients.http.cookies import CookieJar
 lazy from planc_runtime.clients.routing.balanced_routing import balanced_connection
 lazy from planc_runtime.clients.routing.failback import Failback
+lazy from planc_runtime.clients.routing.owner_routing import OwnerRouting
 lazy from planc_runtime.clients.routing.router import RoutedConnection
 lazy from planc_runtime.clients.transport import Transport
 
@@ -42,7 +43,7 @@ def connect(
     """
     transport = transport_of(spec)
     balanced = any(isinstance(each, BalancedEndpoint) for each in endpoints)
-    route = balanced_connection if balanced else RoutedConnection
+    route = balanced_connection if balanced else _router_of(spec, endpoints)
     routed = route(spec, endpoints, transport, clock=clock, rng=rng, start=start)
     if failback is not None:
         failback.attach(routed)
@@ -52,6 +53,11 @@ def connect(
     if any(each.flow is not None for each in spec.operations.values()):
         return FlowConnection(spec, connection, clock, endpoints[0].cluster_tag)
     return connection
+
+
+def _router_of(spec: ClientSpec, endpoints: Sequence[Endpoint]) -> type[RoutedConnection]:
+    finds_leader = spec.route == "leader" and len(endpoints) > 1
+    return OwnerRouting if finds_leader and spec.declares_owners else RoutedConnection
 
 
 def transport_of(spec: ClientSpec) -> Transport:

@@ -338,6 +338,9 @@ class ClientSpec:
     """Whether an error without effect counts as misdirected at a node that does not lead."""
     follows_roles: bool = field(default=False, kw_only=True)
     """Whether it uses planc's view of the roles to find a key's owner, as no real client could."""
+    declares_owners: bool = field(default=False, kw_only=True)
+    reads_replicas: bool = field(default=False, kw_only=True)
+    """Whether it asks the replicas of a Redis Cluster to answer reads themselves."""
     resends: bool = True
     """False to return the reply of a node that is not responsible, instead of trying again."""
     intercept: Callable[[Any], Any] | None = None

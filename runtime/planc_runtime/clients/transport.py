@@ -81,5 +81,10 @@ class ShardedTransport(Protocol):
     def asked(self) -> Endpoint | None:
         """The node that the last request went to."""
 
+
+@runtime_checkable
+class RetryingTransport(Protocol):
+    """A transport that tries another node by itself after some errors."""
+
     def take_errors(self) -> Sequence[Reply]:
-        """Return and forget the errors after which it has tried another node by itself."""
+        """Return and forget those errors."""

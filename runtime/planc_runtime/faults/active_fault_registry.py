@@ -31,6 +31,7 @@ from planc_vocabulary.faults import (
     HEALING_FAULTS,
     INTERRUPTING,
     KILLING_FAULTS,
+    RANDOM_FAULTS,
     STARTING_FAULTS,
     VERSION_CHANGES,
 )
@@ -106,6 +107,7 @@ class ActiveFault:
             record.line,
             tuple(dict.fromkeys(node.cluster for node in self.nodes if node.cluster)),
             self.kind in _RESTARTING and self.cause is None,
+            not (self.kind in RANDOM_FAULTS or all(node.is_mock for node in self.nodes)),
         )
 
 

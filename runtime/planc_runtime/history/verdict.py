@@ -87,3 +87,5 @@ class FaultWindow:
     """The clusters of its targets. It is empty if they are not known."""
     restarts: bool = False
     """Whether it replaces a process of its targets by a new one."""
+    may_stop_shard: bool = True
+    """False if it hits requests at random, or hits only mocks."""

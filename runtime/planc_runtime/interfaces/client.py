@@ -39,6 +39,8 @@ class Reply:
     """The seconds that a scenario's call took. A load keeps its times in the history instead."""
     is_singled_out: bool = field(default=False, compare=False, repr=False)
     """True if `fails when` matches this response, but not just any error."""
+    was_redirected: bool = field(default=False, compare=False, repr=False)
+    """True if another node has sent the request on to `node`."""
 
     @property
     def call_fields(self) -> dict[str, Any]:

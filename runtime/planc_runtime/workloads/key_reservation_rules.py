@@ -11,7 +11,7 @@ alone.
 
 from collections import deque
 from collections.abc import Callable, Hashable
-from itertools import count
+from itertools import chain, count
 from math import inf
 from typing import Any, NamedTuple
 
@@ -22,6 +22,7 @@ from planc_runtime.interfaces.reply_class import DECLINED, ReplyClass
 from planc_runtime.workloads.operation_rules import GeneratedOperation, Rule, key_of, with_key
 from planc_runtime.workloads.spec import IN_TURN, LoadSpec, Reservation
 from planc_vocabulary.operation_semantics import VALUES, Meaning
+lazy from planc_runtime.checkers.shards import KEYS_PER_NODE
 
 _ADDS = frozenset({"add", "append"})
 _OVERWRITES = frozenset({"write", "cas", "delete"})
@@ -33,6 +34,39 @@ _ATTEMPTS = 5
 _TRANSIENT = frozenset({"408", "409", "421", "423", "425", "429"})
 _VERSIONS = 32
 """Number of acknowledged writes that are remembered per key."""
+
+
+class _ShardsWithoutKey:
+    """Asks for reserved keys until each shard has one, because a fault may hit any of them.
+
+    If the shards were not known before the load, they are the nodes between which it is redirected
+    back and forth.
+    """
+
+    def __init__(self, known: int) -> None:
+        self._known, self._reserved = known, 0
+        self._in_flight: set[int] = set()
+        self._targets: list[str | None] = []
+        self._is_sharded = False
+        self._with_key: set[str | None] = set()
+
+    def wants_key(self) -> bool:
+        if self._known or not self._is_sharded:
+            return self._reserved < self._known
+        may_try = self._reserved < KEYS_PER_NODE * len(self._targets)
+        return may_try and not self._with_key.issuperset(self._targets)
+
+    def reserving(self, process: int) -> None:
+        self._reserved += 1
+        self._in_flight.add(process)
+
+    def ended(self, process: int, reply: Reply) -> None:
+        if process in self._in_flight:
+            self._in_flight.remove(process)
+            self._with_key |= {reply.node} if reply.succeeded else set()
+        if reply.was_redirected and reply.succeeded:
+            self._is_sharded |= reply.node in self._targets[:-1]
+            self._targets += [] if reply.node in self._targets else [reply.node]
 
 
 class _Sampler:
@@ -50,6 +84,7 @@ class _Sampler:
         self._attempts = _ATTEMPTS
         self._node_accepts: dict[str | None, bool] = {}
         """Whether the latest ordinary write to each node has succeeded."""
+        self._shards = _ShardsWithoutKey(len(reservation.of_shards[spec.part :: spec.parts]))
 
     def is_due(self, process: int) -> bool:
         """Return whether the write that a process is about to send should be reserved."""
@@ -62,8 +97,11 @@ class _Sampler:
             if self._last > -inf and not self._ordinary_works:
                 return False
             self._pending = process
-        elif not self._reservation.sampled or waited < self._pause or self._since < every:
+        elif not self._shards.wants_key() and (
+            not self._reservation.sampled or waited < self._pause or self._since < every
+        ):
             return False
+        self._shards.reserving(process)
         self._since, self._last = 0, self._clock()
         return True
 
@@ -77,6 +115,7 @@ class _Sampler:
 
     def ended(self, process: int, reply: Reply) -> bool:
         """Record the response to a write; return whether the store rejects reserved keys."""
+        self._shards.ended(process, reply)
         if process != self._pending:
             self._ordinary_works = self._ordinary_works or reply.succeeded
             self._node_accepts[reply.node] = reply.succeeded
@@ -112,7 +151,9 @@ class ReservedKeys(Rule):
         self._sampler = _Sampler(spec, reservation, clock)
         prefix = spec.key_prefix
         numbers = range(reservation.first + spec.part, reservation.last + 1, spec.parts)
-        self._names = (f"{prefix}-{number}" for number in numbers[:-1])
+        first = reservation.of_shards[spec.part :: spec.parts]
+        rest = (each for each in numbers[:-1] if each not in reservation.of_shards)
+        self._names = (f"{prefix}-{number}" for number in chain(first, rest))
         self._spare_key = f"{prefix}-{numbers[-1]}"
         """Takes the writes to held keys."""
         self._tried: list[str] = []
@@ -129,9 +170,12 @@ class ReservedKeys(Rule):
 
     @staticmethod
     def applies_to(spec: LoadSpec) -> bool:
-        """Return whether a workload overwrites keys and can redirect writes to other keys."""
+        """Return whether a workload overwrites keys or may miss a shard, and can move writes."""
         meanings = [spec.operations[name].meaning for name in spec.mix if spec.mix[name]]
-        return any(map(_is_movable, meanings)) and any(m.verb in _OVERWRITES for m in meanings)
+        is_sharded = spec.reservation is not None and bool(spec.reservation.of_shards)
+        is_needed = is_sharded and not ReservedElements.applies_to(spec)
+        is_needed |= any(each.verb in _OVERWRITES for each in meanings)
+        return is_needed and any(map(_is_movable, meanings))
 
     def adjust(self, op: GeneratedOperation, process: int) -> GeneratedOperation:
         self._began[process] = next(self._ticks)

@@ -124,6 +124,8 @@ class Reservation:
     """The load enters its reserved keys here if the store accepts only the declared ones."""
     deletes: bool = False
     """True if every second reserved key is deleted again, so that its return would show."""
+    of_shards: Sequence[int] = ()
+    """The numbers of one key for each shard. They take the first writes."""
 
 
 Grants = dict[Hashable, deque[Any]]

@@ -62,8 +62,8 @@ def test_only_404s_or_redirects_after_a_restart_do_not_pass(project, expectation
     body = 'call api.write("traffic-0", 1)\n run traffic for 4s { at 1s crash n1 for 200ms }'
     template = plan("variant", REGISTER, LOAD + "mix read 100%", body)
     found = verdicts(project, template, expectation, "missing_404", "not_found", "redirects")
-    # The call has written one key, whose 404s are errors. The outage has no end to measure.
-    assert found == ["passed", "inconclusive" if expectation == RECOVERY else "failed", "failed"]
+    # The call has written one key, whose 404s are errors. That key has an outage.
+    assert found == ["passed", "failed", "failed"]
 
 
 def test_redirects_are_served_only_where_a_read_can_succeed(project):

@@ -6,12 +6,24 @@ from typing import Literal, Self
 
 from .systems import REGISTER, System
 
+SHARDS = 3
+"""The key `NAME-N` belongs to the node at the position N modulo this number."""
+
 
 class Way(StrEnum):
     SIM = "planc run --on sim"
     LOCAL = "planc run --on local"
     PYTEST = "pytest --planc-backend sim"
     RECHECK = "planc recheck"
+
+
+class Sharding(StrEnum):
+    """What a node does with the key of another, of three that divide the keys among them."""
+
+    DISOWNS = "disowns"
+    FORWARDS = "forwards"
+    NAMES_OWNERS = "names-owners"
+    """It forwards the request, and the client can ask it for the owners of a key."""
 
 
 @dataclass(frozen=True)
@@ -34,6 +46,7 @@ class Case:
     protocol: str = "http"
     gateways: int = 0
     """The number of nodes in front of the system. They then have the defect, and get the load."""
+    sharding: Sharding | None = None
     defect: Defect | None = None
     behaviour: str = "healthy"
     """The behaviour of the reference service."""
@@ -62,7 +75,8 @@ class Case:
     @property
     def nodes(self) -> tuple[str, ...]:
         """The nodes that get the load."""
-        return tuple(f"n{number + 1}" for number in range(self.gateways or self.system.nodes))
+        count = SHARDS if self.sharding else self.gateways or self.system.nodes
+        return tuple(f"n{number + 1}" for number in range(count))
 
     def with_defect(self, **changes: object) -> Self:
         return replace(self, defect=replace(self.defect, **changes))

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from tests.acceptance.ground_truth.model import Family
 from tests.acceptance.ground_truth.protocols import through
 
-from .case import Case
+from .case import Case, Sharding
 from .systems import STREAMS
 
 _FEED = 'client live over sse on port gossip { feed(k) GET "/{k}" returns text }'
@@ -21,6 +21,8 @@ def files_of(case: Case, name: str) -> dict[str, str]:
 
 def _plan(case: Case) -> str:
     client = (*case.system.client, "timeout 1s", *case.client_lines)
+    if case.sharding is Sharding.NAMES_OWNERS:
+        client = (*client, 'owners(k) GET "/owners/{k}" returns json.value')
     parts = [
         'plan "A law"',
         *_clusters(case),
@@ -46,9 +48,11 @@ def _service(name: str, system: str, behaviour: str, *lines: str) -> str:
 def _clusters(case: Case) -> Iterator[str]:
     system = case.system.service
     lines = *_defect(case), *case.service_lines, "ports http 8000, gossip 8001"
+    if case.sharding:
+        lines = *lines, f'env SHARDING = "{case.sharding}"'
     if not case.gateways:
         yield _service("server", system, case.behaviour, *lines)
-        yield f"cluster store {{ nodes {case.system.nodes} of server }}"
+        yield f"cluster store {{ nodes {len(case.nodes)} of server }}"
         return
     yield _service("backend", system, case.behaviour, "ports http 8000, gossip 8003")
     yield "cluster db { nodes 1 of backend as db1 }"

@@ -5,7 +5,7 @@ from dataclasses import replace
 from random import Random
 
 from . import checks, systems
-from .case import Case, Defect
+from .case import Case, Defect, Sharding
 from .systems import System
 
 PROTOCOLS = ("http", "grpc", "redis", "tcp", "websocket", "sse", "python", "flow")
@@ -143,6 +143,39 @@ def complaints(rng: Random) -> Case:
     case = replace(healthy(rng), defect=Defect("logs", since=2), problem="complaints")
     forms = 'expect no log line matches "the defect"', 'never log(n1) contains "the defect"'
     return case.checking(rng.choice(forms))
+
+
+def sharded(rng: Random, among: Sequence[System] = systems.OF_SINGLE_KEYS) -> Case:
+    """Draw a system whose three nodes divide the keys, without faults and checks."""
+    return Case(
+        rng.choice(among),
+        sharding=rng.choice(list(Sharding)),
+        keys=rng.choice((3, 12, 100)),
+        clients=rng.choice((6, 12)),
+        seed=rng.randrange(1000),
+    )
+
+
+def dead_shard(rng: Random) -> Case:
+    """One node is away for much longer than the limit, and no other serves its keys."""
+    case = replace(sharded(rng), seconds=8, problem="dead shard")
+    fault = f"at 1s {rng.choice(('crash', 'stop', 'pause'))} n1 for 6s"
+    limits = *checks.OUTAGES, checks.RECOVERY
+    check = rng.choice((*(f"expect {e}" for e in limits), "always majority_serves(store, 2s)"))
+    return replace(case, faults=(fault,)).checking(check)
+
+
+def forgetting_shard(rng: Random) -> Case:
+    """One node loses the data of its keys when it restarts."""
+    fault = "at 2s crash n1 for 500ms"
+    case = replace(sharded(rng), behaviour="loses_data", faults=(fault,), problem="forgetting")
+    return case.checking(f"expect {rng.choice(case.system.bugs['loses_data'])}")
+
+
+def broken_or_healthy_shards(rng: Random) -> Case:
+    case = rng.choice((dead_shard, forgetting_shard))(rng)
+    short = (case.faults[0].replace("6s", "100ms"),)
+    return rng.choice((case, replace(case, behaviour="healthy", faults=short, problem="none")))
 
 
 PROBLEMS = (

@@ -266,5 +266,7 @@ RESOURCES = System(
 
 FAULTLESS = (REGISTER, SESSIONS, REPLICAS, SET, COUNTER, QUEUE, IDS, TRANSACTIONS, BANK, STREAMS)
 """The systems that accept every request when they are healthy."""
+OF_SINGLE_KEYS = (REGISTER, SET, COUNTER)
+"""The durable systems whose keys are independent, so that nodes can divide them."""
 ALL = (*FAULTLESS, ONE_KEY, LOCKS, ORDERS, RESOURCES)
 """The systems whose operations are single requests."""

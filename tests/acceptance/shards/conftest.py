@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from support import launch
+from support.rechecks import require_same_on_recheck
 
 PLAN = """plan "Shards" {{ stress off }}
 service server {{
@@ -66,5 +67,6 @@ def assert_verdict(project):
         summary = project / "reports/case/scenarios/test_case/summary.json"
         assert json.loads(summary.read_text())["verdict"] == verdict, done.stdout
         assert words in " ".join(done.stdout.split()), done.stdout
+        require_same_on_recheck(project / "reports")
 
     return run

@@ -23,8 +23,10 @@ from planc_runtime.clients.redis.slots import SLOTS, slot_of
 from planc_runtime.clients.redis.transport import RedisTransport
 from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
+from planc_runtime.history.operation_kinds import ATTEMPTS, REFERRED
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.declarations.entities import Operation
 from planc_runtime.plan.values.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
@@ -261,17 +263,23 @@ def test_healthy_shards_are_served_while_a_primary_is_silent(
     assert asyncio.run(run()) == [c, a, (Outcome.UNKNOWN, "n0"), c, a, c, (Outcome.OK, "n0")]
 
 
-def test_a_node_that_reports_clusterdown_is_avoided(cluster: Cluster) -> None:
+def test_a_node_that_reports_clusterdown_is_avoided_and_keeps_its_error(cluster: Cluster) -> None:
     async def run(ports: list[int]) -> Any:
         nodes = [Endpoint(f"n{n}", HOST, port) for n, port in enumerate(ports)]
         spec = ClientSpec("kv", "redis", {"any": ANY}, timeout=30.0)
         client = connect(spec, nodes, clock=time.monotonic, rng=random.Random(1), start=6)
         reply = await client.invoke("any", (("SET", "c", 1),))
         await client.close()
-        return reply.outcome, reply.node
+        return reply
 
     with redis_servers(1, "--cluster-enabled", "yes") as alone:
-        assert asyncio.run(run([*cluster.ports, *alone])) == (Outcome.OK, "n1")
+        reply = asyncio.run(run([*cluster.ports, *alone]))
+
+    assert (reply.outcome, reply.node) == (Outcome.OK, "n1")
+    errors = [
+        (each["node"], each["reply_class"], REFERRED in each) for each in reply.extra[ATTEMPTS]
+    ]
+    assert errors == [("n6", ReplyClass.ERROR, False)]
 
 
 def test_the_map_follows_a_failover(cluster: Cluster) -> None:

@@ -25,6 +25,7 @@ lazy from planc_runtime.checkers.measures.sample_filtering_and_reclassification 
     without_doubtful_refusals,
 )
 lazy from planc_runtime.checkers.measures.time_slice_metrics import measure_part
+lazy from planc_runtime.checkers.shards import Shards
 
 MEASURES = tuple(label for label in MEASURES_BY_LABEL if label != METRIC)
 """The names that `measure` accepts. Metrics have their own entry point, `of_metric`."""
@@ -43,6 +44,8 @@ def measure(
     window: Window | None = None,
     readings: Mapping[str, Sequence[Reading]] | None = None,
     shared: History | None = None,
+    shards: Shards | None = None,
+    most_shards: int = 1,
 ) -> Measurement:
     """Compute one of MEASURES over a window of the run.
 
@@ -68,6 +71,8 @@ def measure(
         stat or implementation.default_stat,
         readings or {},
         history if shared is None else shared,
+        shards,
+        most_shards,
     )
     found = _evaluate(name, inputs)
     is_plain_run = window.kind is WindowKind.ALL and not timeline.faults

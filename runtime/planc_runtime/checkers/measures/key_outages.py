@@ -36,12 +36,26 @@ def key_outages(operations: Iterable[Operation], first_fault: float, end: float)
     A key that has only failed since before `first_fault` has never worked, and so has no outage.
     `end` is that of the load.
     """
+    failing = requests_by_kind(operations)
+    return [*_Requests(sent, first_fault).outages(end) for sent in failing]
+
+
+def requests_by_kind(
+    operations: Iterable[Operation], *, only_failing: bool = True
+) -> list[list[Operation]]:
+    """Return the requests that tell about their keys, by operation and in order of time."""
     kinds: dict[tuple[str | None, str], list[Operation]] = defaultdict(list)
     for each in operations:
         if each.args and each.completed is not None and each.reply_class not in _SILENT_ON_KEYS:
             kinds[each.cluster, each.f].append(each)
-    failing = (sent for sent in kinds.values() if not all(each.served for each in sent))
-    return [*_Requests(sent, first_fault).outages(end) for sent in failing]
+    chosen = (sent for sent in kinds.values() if not (only_failing and all(e.served for e in sent)))
+    return [sorted(sent, key=lambda each: each.intended) for sent in chosen]
+
+
+def odds_of_outage(has_failed: bool, usual: float) -> float:
+    """Return the log odds that a repeat gives, if a `usual` share of all requests fails."""
+    usual = min(usual, _FAILS_AGAIN)
+    return log(_FAILS_AGAIN / usual if has_failed else (1 - _FAILS_AGAIN) / (1 - usual))
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,8 +69,8 @@ class _Repeat:
 class _Requests:
     """The requests of one operation, in the order in which they were due."""
 
-    def __init__(self, operations: Iterable[Operation], first_fault: float) -> None:
-        self._sent = sorted(operations, key=lambda each: each.intended)
+    def __init__(self, sent: Sequence[Operation], first_fault: float) -> None:
+        self._sent = sent
         self._keys = [canonical(each.key) for each in self._sent]
         self._served = [each.served for each in self._sent]
         self._served_before = [0, *accumulate(self._served)]
@@ -95,12 +109,8 @@ class _Requests:
                 continue
             if not (has_failed or repeats):
                 continue
-            usual = self._share_of_failures(repeat.following)
-            if has_failed:
-                repeats.append(repeat)
-                odds += log(_FAILS_AGAIN / usual)
-            else:
-                odds += log((1 - _FAILS_AGAIN) / (1 - usual))
+            repeats += [repeat] if has_failed else []
+            odds += odds_of_outage(has_failed, self._share_of_failures(repeat.following))
             if odds > best:
                 best, best_count = odds, len(repeats)
             # Strong odds must not bridge the healthy time until the next outage.
@@ -120,7 +130,7 @@ class _Requests:
         for side in (before, after):
             others = [self._served[e] for e in side if self._keys[e] != self._keys[position]]
             shares.append((others.count(False) + 1) / (len(others) + 2))
-        return min(max(shares), _FAILS_AGAIN)
+        return max(shares)
 
     def _outage(self, repeats: Sequence[_Repeat], end: float, *, is_certain: bool) -> Outage:
         sent = self._sent

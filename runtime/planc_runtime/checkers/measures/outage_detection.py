@@ -47,6 +47,8 @@ class Outage:
     """The operation that was not served while others were; empty if nothing was served."""
     has_errors: bool = False
     """Whether requests failed in it, and did not only wait."""
+    doubt: str = ""
+    """Why it is only suspected, with advice, unless a sparse load is the reason."""
 
     def counts(self, seconds: float) -> bool:
         """Return whether this much of it is downtime."""
@@ -230,8 +232,10 @@ class KindService(Service):
 def services(
     operations: Sequence[Operation], timeline: Timeline
 ) -> tuple[Service, list[KindService]]:
-    """Return the service as a whole and, if there are several, each kind of operation."""
-    operations = before_final_heal(operations, timeline)
+    """Return the service as a whole and, if there are several, each kind of operation.
+
+    Apply `before_final_heal` first.
+    """
     whole, kinds = Service(operations, timeline), _kinds(operations, timeline)
     if len(kinds) < 2:
         return whole, []

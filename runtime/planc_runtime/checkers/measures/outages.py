@@ -13,7 +13,6 @@ from typing import NamedTuple
 
 from planc_runtime.checkers.measures.hidden_outages import hidden_outages
 from planc_runtime.checkers.measures.interval_comparison import Bounds
-from planc_runtime.checkers.measures.key_outages import key_outages
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.outage_detection import (
     KindService,
@@ -26,8 +25,10 @@ from planc_runtime.checkers.measures.outage_detection import (
 )
 from planc_runtime.checkers.measures.registry import MeasureInput, per_window
 from planc_runtime.checkers.measures.sample_filtering_and_reclassification import GRACE
+from planc_runtime.checkers.measures.shard_outages import outages_of_keys
 from planc_runtime.checkers.measures.stream_outages import stream_outages
 from planc_runtime.checkers.operation_formatting import plural, seconds
+from planc_runtime.checkers.shards import Shards
 from planc_runtime.history import FaultWindow, History, Intervals, Operation, Timeline, WindowKind
 from planc_runtime.history.operation_kinds import needed_retry
 from planc_runtime.interfaces.reply_class import ReplyClass
@@ -70,29 +71,23 @@ class _Run(NamedTuple):
 def _recovery_in_window(inputs: MeasureInput) -> Measurement:
     marked, spans = inputs.window.kind is WindowKind.BETWEEN, inputs.spans
     faults = [each for each in inputs.timeline.faults if not marked or spans.contains(each.start)]
-    return recovery(inputs.operations, inputs.timeline, faults, _partial_outages(inputs))
+    sent = before_final_heal(inputs.operations, inputs.timeline)
+    return recovery(sent, inputs.timeline, faults, _partial_outages(sent, inputs))
 
 
 @per_window("downtime", worst=inf)
 def _downtime_in_window(inputs: MeasureInput) -> Measurement:
-    return _if_idle(inputs, "s") or downtime(
-        inputs.operations, inputs.spans, inputs.timeline, _partial_outages(inputs)
-    )
+    return _if_idle(inputs, "s") or downtime(inputs)
 
 
 @per_window("availability over time", worst=0.0)
 def _availability_in_window(inputs: MeasureInput) -> Measurement:
-    idle = _if_idle(inputs, "ratio")
-    return idle or availability_over_time(
-        inputs.operations, inputs.spans, inputs.timeline, _partial_outages(inputs)
-    )
+    return _if_idle(inputs, "ratio") or availability_over_time(inputs)
 
 
-def _partial_outages(inputs: MeasureInput) -> list[Outage]:
+def _partial_outages(sent: Sequence[Operation], inputs: MeasureInput) -> list[Outage]:
     """Return the outages of subscribers and of keys, during which other requests are served."""
-    timeline = inputs.timeline
-    first_fault = min((each.start for each in timeline.faults), default=inf)
-    of_keys = key_outages(before_final_heal(inputs.operations, timeline), first_fault, timeline.end)
+    of_keys = outages_of_keys(sent, inputs.timeline, inputs.shards or Shards(), inputs.most_shards)
     return [*stream_outages(inputs), *of_keys]
 
 
@@ -144,8 +139,9 @@ def _recovery(fault: FaultWindow, run: _Run) -> _Recovery:
     load = next((start for start, last in timeline.load_spans if fault.start < last), inf)
     # Shorter gaps between served operations cannot be the longest outage by much.
     outages = list(overall.outages(fault.start, end, overall.longest_gap(fault.start, end) / 2))
-    possible = [*outages, *_from(fault.start, end, partial)]
-    outages += (each for each in _from(fault.start, end, partial) if each.certain)
+    of_parts = _from(fault.start, end, partial)
+    possible = [*outages, *of_parts]
+    outages += (each for each in of_parts if each.certain)
     expected = [kind for kind in kinds if _is_expected(kind, fault, load)]
     known = max((outage.length for outage in outages), default=0.0)
     for kind in expected:
@@ -174,7 +170,8 @@ def _recovery(fault: FaultWindow, run: _Run) -> _Recovery:
         reason = f"no load was running when {name} began; inject it inside the `run` block"
         return _Recovery(fault, worst, Bounds(low, high), reason)
     else:
-        return _Recovery(fault, worst, Bounds(low, high), f"after {name}, {_TOO_SPARSE}")
+        reason = f"after {name}, {_why_uncertain(possible)}"
+        return _Recovery(fault, worst, Bounds(low, high), reason)
     return _Recovery(fault, worst, Bounds(low, inf), reason)
 
 
@@ -198,7 +195,14 @@ def _is_expected(kind: KindService, fault: FaultWindow, load: float) -> bool:
     return worked and kind.load_end > fault.start and kind.was_due(load, inf)
 
 
+def _why_uncertain(possible: Sequence[Outage]) -> str:
+    longest = max(possible, key=lambda outage: outage.length, default=None)
+    return (longest and longest.doubt) or _TOO_SPARSE
+
+
 def _not_recovered(outage: Outage) -> str:
+    if outage.doubt:
+        return outage.doubt
     if outage.kind and not outage.certain:
         return f"the last {outage.kind} of the load was not served; {_RUN_LONGER}"
     subject = f"{outage.kind} " if outage.kind else "the service "
@@ -216,18 +220,15 @@ def _recovery_line(found: _Recovery) -> str:
     return f"{fault.name} at {seconds(fault.start)} s: {show(outage.length, 's')} {subject}, {span}"
 
 
-def downtime(
-    operations: Sequence[Operation],
-    spans: Intervals,
-    timeline: Timeline,
-    partial: Sequence[Outage] = (),
-) -> Measurement:
-    """Measure the total length of the outages inside the given spans.
+def downtime(inputs: MeasureInput) -> Measurement:
+    """Measure the total length of the outages inside the window.
 
     An outage in which a request failed counts however short it is. One in which requests only
     waited counts if it is longer than GRACE, because every request waits for a moment.
     """
-    overall, kinds = services(operations, timeline)
+    operations, spans, timeline = inputs.operations, inputs.spans, inputs.timeline
+    sent = before_final_heal(operations, timeline)
+    (overall, kinds), partial = services(sent, timeline), _partial_outages(sent, inputs)
     fault_starts = sorted(each.start for each in timeline.faults)
     errors = {id(o) for o in operations if _is_error(o, spans, fault_starts)}
     observed: list[Outage] = []
@@ -263,7 +264,8 @@ def downtime(
     if ongoing is not None:
         return measured.widened(Bounds(low, inf), _not_recovered(ongoing))
     outlasted = any(each.end > timeline.end and each.counts(each.length) for each in possible)
-    reason = f"an outage outlasted the load; {_RUN_LONGER}" if outlasted else _TOO_SPARSE
+    late = f"an outage outlasted the load; {_RUN_LONGER}"
+    reason = late if outlasted else _why_uncertain(possible)
     return measured.widened(Bounds(low, high), reason)
 
 
@@ -292,20 +294,15 @@ def _total(spans: Iterable[Span]) -> float:
     return Intervals.union(spans).duration
 
 
-def availability_over_time(
-    operations: Sequence[Operation],
-    spans: Intervals,
-    timeline: Timeline,
-    partial: Sequence[Outage] = (),
-) -> Measurement:
+def availability_over_time(inputs: MeasureInput) -> Measurement:
     """Measure the fraction of the spans' time that is not downtime.
 
     The number of operations is irrelevant: a second with a thousand refusals counts as much as a
     second in which ten requests wait.
     """
-    if spans.duration <= 0:
-        return no_measurement("ratio", "the window has no length", len(operations))
-    down = downtime(operations, spans, timeline, partial)
+    if (spans := inputs.spans).duration <= 0:
+        return no_measurement("ratio", "the window has no length", len(inputs.operations))
+    down = downtime(inputs)
     assert down.value is not None
     most, least = (max(0.0, 1 - each / spans.duration) for each in down.interval)
     return replace(

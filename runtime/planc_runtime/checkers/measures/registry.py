@@ -10,9 +10,13 @@ from functools import cache
 from importlib import import_module
 from pathlib import Path
 from pkgutil import iter_modules
+from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.measures.measurement import Measurement
 from planc_runtime.history import History, Intervals, Operation, Timeline, Window
+
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
+    from planc_runtime.checkers.shards import Shards
 
 Reading = tuple[float, float]
 """A time in seconds and a value."""
@@ -45,6 +49,9 @@ class MeasureInput:
     """The samples of the measure's gauge, by node."""
     shared: History
     """The history together with the operations of other workloads on the same keys."""
+    shards: Shards | None = None
+    most_shards: int = 1
+    """The number of shards that the system may have, known or not."""
 
     @property
     def spans(self) -> Intervals:

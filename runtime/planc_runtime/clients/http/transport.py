@@ -144,10 +144,6 @@ class HttpTransport:
         reply.node = endpoint.node
         return reply
 
-    def take_errors(self) -> Sequence[Reply]:
-        """See `ShardedTransport`. This one leaves a node only after a redirect."""
-        return ()
-
     def _request(self, operation: OperationSpec, scope: Scope) -> HttpRequest:
         """Return the request of an operation. It is built once and reused for retries on other
         nodes.

@@ -55,6 +55,7 @@ _MAX_REDIRECTS = 5
 _MAP_SHARE = 0.1
 """The share of the timeout that one node may take to return the slot map."""
 _ASKING = encode_command(("ASKING",))
+_READONLY = encode_command(("READONLY",))
 _CLUSTER_SLOTS = encode_command(("CLUSTER", "SLOTS"))
 
 
@@ -72,6 +73,7 @@ class RedisTransport:
         self._pending_result: RedisReply | Exception | None = None
         """The reply or error of a command that the fast path has already sent."""
         self._logged_in: dict[str, TcpConnection] = {}
+        self._read_only: TcpConnection | None = None
         self._slots = SlotMap()
         self._needs_map = cluster
         self._has_no_map = False
@@ -127,7 +129,7 @@ class RedisTransport:
         return reply
 
     def take_errors(self) -> Sequence[Reply]:
-        """See `ShardedTransport`."""
+        """See `RetryingTransport`."""
         errors, self._errors = self._errors, []
         return errors
 
@@ -137,8 +139,11 @@ class RedisTransport:
         try:
             connection = await self._pool.to(node, node.port or REDIS.port)
             await self._log_in(node, connection)
+            if self._spec.reads_replicas and connection is not self._read_only:
+                await _send_prefix(connection, _READONLY)
+                self._read_only = connection
             if asking:
-                await _send_asking(connection)
+                await _send_prefix(connection, _ASKING)
         except NotSent as error:
             # No other node serves this slot, and waiting would hold up the healthy shards.
             error.lasting = error.lasting or self._slots.owner(request) is node
@@ -393,10 +398,10 @@ def _encoded(words: tuple[Any, ...]) -> bytes:
         raise Unsendable(str(error)) from error
 
 
-async def _send_asking(connection: TcpConnection) -> None:
-    """Send ASKING; raises NotSent, because the command itself has not left yet."""
+async def _send_prefix(connection: TcpConnection, prefix: bytes) -> None:
+    """Send ASKING or READONLY; raises NotSent, because the command itself has not left yet."""
     try:
-        await connection.ask(_ASKING)
+        await connection.ask(prefix)
     except NoResponse as error:
         raise NotSent(str(error), silence=True) from error
     if not connection.idle:

@@ -24,6 +24,7 @@ from planc_runtime.clients.transport import (
     FastPathTransport,
     PreparableTransport,
     RedirectingTransport,
+    RetryingTransport,
     ShardedTransport,
     SlowStartingTransport,
     Transport,
@@ -80,6 +81,7 @@ class RoutedConnection:
             self._fast_path, self._ask = None, partial(ask_impatiently, spec.hang_ups, transport)
         self._waiting = transport if isinstance(transport, WaitingTransport) else None
         self._sharded = transport if isinstance(transport, ShardedTransport) else None
+        self._retrying = transport if isinstance(transport, RetryingTransport) else None
         self._permanent = False
         """True if the last refusal was permanent."""
         self._chosen = False
@@ -196,9 +198,8 @@ class RoutedConnection:
         With `sent`, the fast path has already sent the request to the current node.
         """
         last = Reply(Outcome.FAIL, error="no primary", error_class=ReplyClass.ERROR)
-        login_failure: Reply | None = None
-        error_of_owner: Reply | None = None
-        attempts = Attempts()
+        cause: Reply | None = None
+        attempts, is_referral = Attempts(), False
         previous: tuple[Reply, float] | None = None
         for tries in range(1, 1_000_000):
             endpoint = self._endpoints[self.at]
@@ -212,15 +213,12 @@ class RoutedConnection:
                 began = self._clock()
                 last, can_retry = await self._try_node(endpoint, operation_spec, scope, deadline)
                 previous = last, began
-                for error_of_owner in self._sharded.take_errors() if self._sharded else ():
-                    attempts.add(error_of_owner, began)
+                for cause in self._retrying.take_errors() if self._retrying else ():
+                    attempts.add(cause, began)
                 if self._spec.passed_on is not None and (can_retry or last.node != endpoint.node):
                     self._spec.passed_on.add((endpoint.node, round(self._clock(), 1)))
             if last.reply_class is ReplyClass.LOGIN_FAILED:
-                login_failure = last
-            elif login_failure and last.outcome is Outcome.FAIL and last.reply_class in _UNREACHED:
-                # An unreachable node must not hide the login failure on the other nodes.
-                last = login_failure
+                cause = last
             if not can_retry:
                 break
             self._next()
@@ -229,10 +227,10 @@ class RoutedConnection:
                     break
                 attempts.is_refused_by_all = True
                 await asyncio.sleep(PAUSE)
-        if error_of_owner is not None and self._misdirected(last):
-            # The node that has only pointed back to the owner is not to blame.
-            last = error_of_owner
+        if cause is not None and self._says_nothing(last):
+            last = cause
         attempts.note_in(last)
+        last.was_redirected = is_referral or last.node != endpoint.node
         return self._noted(last, operation_spec, scope, endpoint)
 
     async def close(self) -> None:
@@ -290,6 +288,11 @@ class RoutedConnection:
             and reply.outcome is Outcome.FAIL
             and (reply.fields.get("status") in MISDIRECTED or self._is_left(reply))
         )
+
+    def _says_nothing(self, reply: Reply) -> bool:
+        """A node that is unreachable, or only points elsewhere, must not hide another's error."""
+        is_unreached = reply.outcome is Outcome.FAIL and reply.reply_class in _UNREACHED
+        return is_unreached or self._misdirected(reply)
 
     def _is_left(self, reply: Reply) -> bool:
         if not self._spec.leaves_followers or reply.reply_class is not ReplyClass.ERROR:

@@ -132,6 +132,7 @@ class ClientFactory:
             reply_cuts=self.topology.watched_cuts() if client.over == "http" else None,
             timeout=seconds,
             route=client.route,
+            declares_owners=client.declares_owners,
             fail_on=frozenset(client.fail_on),
             unknown_on=frozenset(client.unknown_on),
             ok_on=frozenset(client.ok_on),
@@ -328,7 +329,7 @@ def enables_redis_cluster(service: Service) -> bool:
 
 
 def _shape(operation: Operation) -> clients.OperationSpec:
-    return clients.OperationSpec(operation.name, operation.parameters)
+    return clients.OperationSpec(operation.name, operation.parameters, means=operation.meaning)
 
 
 def _operation(operation: Operation, scope: Scope, absent: Any = None) -> clients.OperationSpec:

@@ -6,9 +6,9 @@ that acknowledges the probe but never returns it does serve, and is losing write
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counter_bounds import COUNTS
@@ -47,10 +47,13 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.declarations.entities import Client, Workload
-from planc_vocabulary.faults import HEALED_BY_START
+from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import STEPS
 lazy from planc_runtime.engine.evidence.refusing_followers import leader_if_followers_refuse
 lazy from planc_runtime.engine.evidence.replica_reads import ReplicaReads
+
+if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
+    from planc_runtime.engine.shards.lookups import Lookups
 
 _STORING_VERBS = frozenset({"write", "cas", "append"})
 _VERIFIABLE = _STORING_VERBS | COUNTS | {"delete", "add", "remove"}
@@ -71,14 +74,13 @@ class FinalReads:
     reserved_keys: ReservedKeys
     faults: ActiveFaults
     retries: Retries
+    lookups: Callable[[], Lookups]
     probe_lags: list[Lag] = field(default_factory=list)
     """What the probes have waited out since the plan last changed the system."""
     replica_doubts: list[str] = field(default_factory=list)
     """The replicas that should have answered the latest final reads, and did not."""
     replaced_primaries: dict[str | None, set[str]] = field(default_factory=lambda: defaultdict(set))
     """For each cluster, the old primaries whose data was not checked."""
-    _holds_data: dict[str, bool] = field(default_factory=dict)
-    """For each node that was asked, whether it may hold a key that the final reads have read."""
     _retry_times: dict[float, RetryTime] = field(default_factory=dict)
     """One for all reads after each load or fault."""
 
@@ -107,8 +109,7 @@ class FinalReads:
             optional = self._never_acknowledged(workload, written)
             server = probe.node or self._known_server(workload, reader)
             if each_node:
-                for each in reader.endpoints:
-                    await reader.read(written, each.node, optional=optional)
+                await self._read_at_each_node(reader, written, optional)
             else:
                 await reader.beginning_at(server).read_when_served(written, optional=optional)
                 await self._read_each_replica(reader, self.oplog.history.operations[first:])
@@ -134,26 +135,24 @@ class FinalReads:
         if len(reader.endpoints) < 2:
             return
         faults = [each.record for each in self.faults.all]
-        report = await ReplicaReads(reader, faults, self.phases).compare_with(reference)
+        replicas = ReplicaReads(reader, faults, self.phases, self.lookups().ownership)
+        report = await replicas.compare_with(reference)
         self.recorder.remark(*report.remarks)
         self.replica_doubts.extend(report.doubts)
         self.replaced_primaries[reader.cluster_tag.name].update(report.replaced)
-        for node in (each.node for each in reader.endpoints if reference):
-            name = reader.cluster_tag.display_name(node)
-            is_holder = node not in report.of_other_shards
-            self._holds_data[name] = is_holder or self._holds_data.get(name, False)
 
-    def doubts(self) -> list[str]:
-        """Return why the checks of the final state cannot pass."""
-        restarts = [e.record for e in self.faults.all if e.kind in HEALED_BY_START]
-        targets = [name for each in restarts for name in each.targets]
-        if not targets or any(self._holds_data.get(name, True) for name in targets):
-            return self.replica_doubts
-        idle = (
-            f"no written key belongs to a node of `{restarts[0].name}`, so it had nothing to "
-            "lose: write more keys, or choose a node of their shard"
-        )
-        return [*self.replica_doubts, idle]
+    async def _read_at_each_node(
+        self, reader: KeyReader, written: Sequence[Arguments], optional: Container[Arguments] = ()
+    ) -> None:
+        """Read each key at each node that must have it."""
+        cluster, due = reader.cluster_tag.name or "", None
+        if len(reader.endpoints) > 1 and (
+            self.config.added[Added.RESENT] or self.lookups().ownership.is_announced(cluster)
+        ):
+            due = await reader.keys_at_nodes(self.lookups().ownership, written)
+        reader = replace(reader, is_sharded=due is not None)
+        for node in (each.node for each in reader.endpoints):
+            await reader.read(written if due is None else due[node], node, optional=optional)
 
     def _never_acknowledged(self, workload: Workload, keys: Sequence[Arguments]) -> set[Arguments]:
         """Return the keys that may not exist, so that no retry would make them readable."""
@@ -191,8 +190,7 @@ class FinalReads:
         for reader, written in self._call_readers():
             first = len(self.oplog.history)
             if each_node:
-                for each in reader.endpoints:
-                    await reader.read(written, each.node)
+                await self._read_at_each_node(reader, written)
             else:
                 await reader.read_when_served(written)
                 await self._read_each_replica(reader, self.oplog.history.operations[first:])
@@ -292,6 +290,7 @@ class FinalReads:
             self._retry_time(),
             Route(client, endpoints, nodes),
             "",
+            is_sharded=len(endpoints) > 1 and bool(self.lookups().ownership.shards(cluster)),
         )
 
     def _call_readers(self) -> Iterator[tuple[KeyReader, list[Arguments]]]:

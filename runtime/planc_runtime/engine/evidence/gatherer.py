@@ -40,6 +40,12 @@ class Gatherer:
     queue_drain: QueueDrain
     convergence: Convergence
 
+    async def prepare_for_data(self) -> None:
+        """Learn what any check of data needs to know about the faults."""
+        reads = self.final_reads
+        if reads.faults.all and reads.client_factory.topology.may_be_sharded:
+            await reads.lookups().for_data()
+
     async def gather(self, need: needs.Need[Any]) -> None:
         obtained = await self._obtain(need)
         self.recorder.run_results.append(Gathered(*need.key, obtained))
@@ -52,7 +58,7 @@ class Gatherer:
             self._note_read_back()
 
     def _note_read_back(self) -> None:
-        doubts, lags = self.final_reads.doubts(), self.final_reads.probe_lags
+        doubts, lags = self.final_reads.replica_doubts, self.final_reads.probe_lags
         rounds, seconds = sum(each.rounds for each in lags), sum(each.seconds for each in lags)
         absence = max((each.last_miss - each.first_miss for each in lags), default=0.0)
         delay = self.convergence.extender.overload.explain_delay(lags[0].first_miss) if lags else ""
@@ -72,6 +78,8 @@ class Gatherer:
                 await self.queue_drain.drain()
             case needs.Survivors():
                 await self._read_survivors(need)
+            case needs.OwnersOfData():
+                await reads.lookups().for_bystanders()
             case needs.RepeatedReads():
                 return await self.convergence.repeat_reads(need)
             case needs.RepeatedCallReads():

@@ -43,6 +43,7 @@ from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.operation_verbs import STEPS
 lazy from planc_runtime.checkers.transactions.transaction_parser import read_result
+lazy from planc_runtime.engine.shards.ownership import Ownership
 
 RECOVERY_TIMEOUT = 15.0
 """Seconds for which a cluster that serves may still fail a read, or lack the probe's write."""
@@ -111,6 +112,7 @@ class KeyReader:
     route: Route
     workload: str
     """The workload whose keys it reads, or an empty string for those of calls."""
+    is_sharded: bool = False
     referred: dict[str | None, set[Hashable]] = field(default_factory=dict)
     """For each node, the keys for which it has answered that another node is responsible."""
 
@@ -134,6 +136,22 @@ class KeyReader:
             return False
         # `==` on an expression builds a condition, so the requests are compared by their `repr`.
         return local.action is None or repr(local.action) != repr(self.read_operation.action)
+
+    @property
+    def reads_redis_replicas(self) -> bool:
+        """Whether a read at a node asks for its own copy by READONLY, which a replica requires."""
+        return self.is_sharded and self.client.over == "redis"
+
+    async def keys_at_nodes(
+        self, ownership: Ownership, keys: Sequence[Arguments]
+    ) -> dict[str, list[Arguments]] | None:
+        """Return the keys that each node must have, or None if each must have all."""
+        plain = [args[0] for args in keys if args and isinstance(args[0], str | int)]
+        if not plain or len(plain) < len(keys):
+            return None
+        nodes = [each.node for each in self.endpoints]
+        due = await ownership.keys_at(self.cluster_tag.name or "", nodes, plain)
+        return None if due is None else {e: [(key,) for key in own] for e, own in due.items()}
 
     @property
     def running_nodes(self) -> list[str]:
@@ -174,7 +192,7 @@ class KeyReader:
             spec = replace(spec, route="any")
         if node is not None:
             # A node that has named another one would only repeat that until the timeout.
-            spec = replace(spec, resends=False)
+            spec = replace(spec, resends=False, reads_replicas=self.reads_redis_replicas)
         return connect(spec, endpoints, clock=self.world.now, rng=rng)
 
     def past(self, node: str | None) -> KeyReader | None:
@@ -316,7 +334,8 @@ class KeyReader:
             operation.cluster_tag = self.cluster_tag
             self.config.added[Added.FINAL_READ] += 1
             local = self.local_read if node else None
-            is_avoided = local is not None or self.route.avoids(node)
+            is_of_copy = local is not None or (node is not None and self.reads_redis_replicas)
+            is_avoided = is_of_copy or self.route.avoids(node)
             reply, absent = await self._ask(connection, local or self.read_operation, args)
             complete_operation(operation, reply, self.world, self.oplog, self.history)
             operation.node = operation.node or node

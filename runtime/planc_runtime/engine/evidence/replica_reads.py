@@ -13,22 +13,21 @@ from planc_runtime.engine.evidence.refusing_followers import (
     was_refused_before_faults,
 )
 from planc_runtime.engine.overload.patience import PATIENCE
+from planc_runtime.engine.shards.ownership import Ownership
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.operation_kinds import OFF_ROUTE, PROBE_KEY
+from planc_runtime.history.operation_kinds import OFF_ROUTE
 from planc_runtime.history.windows import CONVERGENCE
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import KEY_MISSING
 from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.faults import FAULTS, HEALED_BY_START
-from planc_vocabulary.operation_verbs import LOCAL_READ
-from planc_vocabulary.phrases import plural
+from planc_vocabulary.operation_verbs import LOCAL_READ, OWNERS
 
 _REJOIN = 3.0
 """Seconds for which a replica that answers may still refuse some of the keys."""
-_SAMPLED_KEYS = 32
+_IF_SHARDED = f"; if it does not own their keys, let the client's `{OWNERS}(k)` say so"
 _Reads = dict[Hashable, Operation]
 """The last successful read of each key."""
 
@@ -40,28 +39,27 @@ class ReplicaReport:
     """Why the checks of the final state cannot pass."""
     replaced: list[str] = field(default_factory=list)
     """See `Route.replaced`."""
-    of_other_shards: list[str] = field(default_factory=list)
-    """The nodes that hold none of the keys."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class ReplicaReads:
     reader: KeyReader
     faults: Sequence[FaultSummary]
     phases: RunPhases
+    ownership: Ownership
     _answers: dict[str, _Reads] = field(default_factory=dict)
     """For each node that was asked. They include the answers to which it has redirected."""
-    _foreign: dict[str, set[Hashable]] = field(default_factory=dict)
-    """For each node of a sharded store, the keys of the other shards."""
+    _due: dict[str, _Reads] = field(default_factory=dict)
+    """For each of these nodes, the final reads of the keys that it must have."""
     _report: ReplicaReport = field(default_factory=ReplicaReport)
 
     async def compare_with(self, reads: Sequence[Operation]) -> ReplicaReport:
-        """Repeat some final reads at each node that serves the client.
+        """Repeat some final reads at each node that serves the client, and owns their keys.
 
         Only the answers that differ enter the history, where the checkers judge them. A follower
         that refuses by design thus leaves no key unread.
         """
-        reference, nodes = _successes(reads), self.reader.serving_nodes
+        reference = _successes(reads)
         if not (reference and self.reader.route.has_shared_data):
             return self._report
         if fault := next(filter(self._may_hold_back, self.faults), None):
@@ -69,62 +67,55 @@ class ReplicaReads:
                 f"the data of single nodes was not checked, because {fault.line} is not healed"
             )
             return self._report
-        self._answers.update({node: {} for node in nodes})
-        # The nodes are asked side by side, so that a silent one does not hold up the others.
-        await run_concurrently(self._ask(node, _arguments(reference)) for node in nodes)
-        await run_concurrently(self._learn_shard(node, reference) for node in nodes)
-        complete = [node for node in nodes if len(self._own(node)) == len(reference)]
-        all_serve = len(complete) > 1 or not self._may_followers_refuse()
-        expected = [e for e in nodes if all_serve or self._own(e)] if complete else []
-        # That followers refuse the usual read says nothing about another request.
-        if self.reader.has_separate_local_read:
-            expected = nodes
-        await run_concurrently(self._ask_for_the_rest(node, reference) for node in expected)
-        await run_concurrently(self._await_copy(node, reference) for node in nodes)
-        for node in (each for each in nodes if self._is_replaced_primary(each, reference)):
-            del self._answers[node]
+        await self._ask_each_node(reference)
+        await run_concurrently(map(self._ask_for_the_rest, self._expected()))
+        await run_concurrently(map(self._await_copy, self._due))
+        for node in list(filter(self._is_replaced_primary, self._due)):
+            del self._due[node]
             self._report.replaced.append(node)
             self._report.remarks.append(
                 f"the data of {self._name(node)} was not checked, because another node has taken "
                 "over, and it has not rejoined"
             )
-        self._record_differences(reference)
-        self._doubt_unowned(reference)
-        others = self._report.of_other_shards
-        self._remark_on_unchecked([each for each in self._answers if each not in others])
+        self._record_differences()
+        self._remark_on_unchecked(list(self._due))
         return self._report
 
-    async def _learn_shard(self, node: str, reference: _Reads) -> None:
-        """A node that serves some keys, and refers others to another node, belongs to a shard.
+    async def _ask_each_node(self, reference: _Reads) -> None:
+        nodes, cluster = self.reader.serving_nodes, self.reader.cluster_tag.name or ""
+        self._answers, self._due = {node: {} for node in nodes}, dict.fromkeys(nodes, reference)
+        is_known = self.reader.is_sharded or self.ownership.is_announced(cluster)
+        if is_known:
+            await self._divide(reference)
+        # The nodes are asked side by side, so that a silent one does not hold up the others.
+        await run_concurrently(self._ask(e, _arguments(due)) for e, due in self._due.items())
+        # A node that redirects all reads may just be a follower, but none may disown a local read.
+        referring = (node for node in nodes if node in self.reader.referred)
+        if not is_known and any(self._own(e) or self._asks_for_copies for e in referring):
+            await self._divide(reference)
 
-        One that refers all keys is a follower, unless it serves keys that nobody has written.
-        """
-        referred = self.reader.referred.get(node, set()) - self._own(node).keys()
-        if self._own(node):
-            is_sharded = all(len(self._own(each)) < len(reference) for each in self._answers)
-            self._foreign[node] = referred if is_sharded else set()
-        elif referred >= reference.keys() and await self._serves_other_keys(node, reference):
-            self._foreign[node] = referred
-            self._report.of_other_shards.append(node)
+    async def _divide(self, reference: _Reads) -> None:
+        """Leave each node of a sharded store the keys of its shard."""
+        keys = await self.reader.keys_at_nodes(self.ownership, _arguments(reference))
+        self.reader = replace(self.reader, is_sharded=keys is not None)
+        if keys is not None:
+            names = {node: [canonical(key) for (key,) in keys[node]] for node in self._due}
+            self._due = {e: {k: reference[k] for k in own} for e, own in names.items() if own}
 
-    async def _serves_other_keys(self, node: str, reference: _Reads) -> bool:
-        restarts = (each for each in self.faults if each.kind in HEALED_BY_START)
-        was_restarted = any(self._name(node) in each.targets for each in restarts)
-        # The answer matters only for a node that must be checked, or that is evidence.
-        if not (was_restarted or self.reader.has_separate_local_read):
-            return False
-        trial = replace(self.reader, history=History(), referred={})
-        await trial.read(_keys_like(_arguments(reference)[0]), node, retry_for=0.0)
-        return any(o.succeeded or o.reply_class in KEY_MISSING for o in trial.history)
+    @property
+    def _asks_for_copies(self) -> bool:
+        return self.reader.has_separate_local_read or self.reader.reads_redis_replicas
 
-    def _doubt_unowned(self, reference: _Reads) -> None:
-        """No node may disown a key, because then no copy of it would be checked."""
-        if not (self.reader.has_separate_local_read and self._foreign.keys() >= set(self._answers)):
-            return
-        if unowned := set(reference).intersection(*self._foreign.values()):
-            self._report.doubts.append(
-                f"each node redirected the `{LOCAL_READ}` of {plural(len(unowned), 'key')}"
-            )
+    def _expected(self) -> list[str]:
+        """Return the nodes that must answer."""
+        # That followers refuse the usual read says nothing about another request.
+        if self._asks_for_copies:
+            return list(self._due)
+        if self.reader.is_sharded:
+            return [node for node in self._due if self._own(node)]
+        complete = [node for node, due in self._due.items() if len(self._own(node)) == len(due)]
+        all_serve = len(complete) > 1 or not self._may_followers_refuse()
+        return [node for node in self._due if all_serve or self._own(node)] if complete else []
 
     def _may_hold_back(self, fault: FaultSummary) -> bool:
         """Return whether a fault can still keep a running replica from catching up."""
@@ -150,14 +141,12 @@ class ReplicaReads:
         return next((each.error or "a refusal" for each in reversed(trial.history.operations)), "")
 
     def _own(self, node: str) -> _Reads:
-        return {key: read for key, read in self._answers[node].items() if read.node == node}
+        answers = self._answers[node].items()
+        return {key: read for key, read in answers if read.node == node and key in self._due[node]}
 
-    async def _ask_for_the_rest(self, node: str, reference: _Reads) -> None:
+    async def _ask_for_the_rest(self, node: str) -> None:
         """Give a node the time to start and to rejoin, and doubt one that keeps failing."""
-        answers, name = self._answers[node], self._name(node)
-        foreign = self._foreign.get(node, set())
-        if not (reference := {key: read for key, read in reference.items() if key not in foreign}):
-            return
+        answers, reference, name = self._answers[node], self._due[node], self._name(node)
         if not answers:
             is_optional, first = self._may_be_silent(node), _arguments(reference)[:1]
             error = await self._ask(node, first, _REJOIN if is_optional else PATIENCE)
@@ -170,8 +159,10 @@ class ReplicaReads:
         unread = [read.args for key, read in reference.items() if key not in answers]
         await self._ask(node, unread, _REJOIN if answers else 0.0)
         if answers and (count := len(reference.keys() - answers.keys())):
+            advice = _IF_SHARDED if self.reader.referred.get(node) else ""
             self._report.doubts.append(
                 f"{name} answered some final reads, but failed {count} that another node answered"
+                f"{advice}"
             )
 
     def _may_be_silent(self, name: str) -> bool:
@@ -182,14 +173,17 @@ class ReplicaReads:
     def _was_left_down(self, node: str, kinds: Collection[str]) -> bool:
         return was_left_down(self._name(node), kinds, self.faults, self.phases)
 
-    def _is_replaced_primary(self, node: str, reference: _Reads) -> bool:
+    def _is_replaced_primary(self, node: str) -> bool:
         """After a promotion by hand, the old primary leads on until someone demotes it."""
+        reference = self._due[node]
         leaders = {each.node for each in self.reader.endpoints if each.leads and each.leads()}
+        if self.reader.is_sharded:
+            leaders &= {e for e, due in self._due.items() if not reference.keys().isdisjoint(due)}
         successors = {read.node for read in reference.values()}
         is_rival = node in leaders - successors and successors <= leaders
         return is_rival and self._was_left_down(node, HEALED_BY_START)
 
-    async def _await_copy(self, node: str, reference: _Reads) -> None:
+    async def _await_copy(self, node: str) -> None:
         """Wait out the lag that the plan's own reads cannot see, because it is no stale read."""
         now = self.reader.world.now
         deadline = now() + CONVERGENCE
@@ -197,16 +191,16 @@ class ReplicaReads:
         has_roles = any(each.leads for each in self.reader.endpoints)
         may_be_replaced = has_roles and self._was_left_down(node, HEALED_BY_START)
         while now() < deadline:
-            differing = _differing(self._own(node), reference)
+            differing = _differing(self._own(node), self._due[node])
             hidden = [read.args for read in differing if OFF_ROUTE in read.extra or may_be_replaced]
-            if not hidden or self._is_replaced_primary(node, reference):
+            if not hidden or self._is_replaced_primary(node):
                 return
             await asyncio.sleep(PAUSE)
             await self._ask(node, hidden)
 
-    def _record_differences(self, reference: _Reads) -> None:
+    def _record_differences(self) -> None:
         history = self.reader.history
-        found = [*_differing(self._own(node), reference) for node in self._answers]
+        found = [*_differing(self._own(node), due) for node, due in self._due.items()]
         for read in sorted(found, key=lambda read: read.invoked):
             read.ended = -1
             history.end(history.begin(read))
@@ -218,7 +212,7 @@ class ReplicaReads:
                 f"the data of {', '.join(silent)} was not checked, because the final reads there "
                 "were refused or redirected"
             )
-        if len(nodes) - len(silent) > 1 and self.reader.local_read is None:
+        if len(nodes) - len(silent) > 1 and not (self.reader.local_read or self._asks_for_copies):
             self._report.remarks.append(
                 "a node that forwards reads to another was not checked, because the client "
                 f"{self.reader.client.name} has no `{LOCAL_READ}`"
@@ -226,16 +220,6 @@ class ReplicaReads:
 
     def _name(self, node: str) -> str:
         return self.reader.cluster_tag.display_name(node)
-
-
-def _keys_like(arguments: Arguments) -> list[Arguments]:
-    """Return keys of the same type as a given one, of which each shard is likely to own some."""
-    match arguments:
-        case (str(),):
-            return [(f"{PROBE_KEY}-{number}",) for number in range(_SAMPLED_KEYS)]
-        case (int(key),):
-            return [(key + 1 + number,) for number in range(_SAMPLED_KEYS)]
-    return []
 
 
 def _successes(reads: Iterable[Operation]) -> _Reads:

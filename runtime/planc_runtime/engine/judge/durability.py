@@ -66,7 +66,12 @@ class DurabilityCheck:
             verdicts.insert(0, checks.unless_paged(verdict, of_loads(), self._options))
         histories = [of_loads(), *of_calls]
         verdict = durable_across(worst(*verdicts), histories, checks.faults)
-        return self._in_each_cluster(verdict, histories)
+        verdict = self._in_each_cluster(verdict, histories)
+        if not checks.may_rest_on_other_shards(verdict):
+            return verdict
+        return checks.on_held_data(
+            verdict, histories, lambda own, fault: durable_across(verdict, own, [fault])
+        )
 
     def _read_back(self) -> tuple[str | None, list[History]]:
         """Return what has kept the keys of loads from being read, and the histories of calls."""

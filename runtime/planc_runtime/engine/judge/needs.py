@@ -69,6 +69,13 @@ class Survivors(Need[None]):
 
 
 @dataclass(frozen=True)
+class OwnersOfData(Need[None]):
+    """Whether the nodes of faults, which have acknowledged nothing, belong to other shards."""
+
+    kind = "owners"
+
+
+@dataclass(frozen=True)
 class RepeatedReads(Need[CatchUp]):
     """Repetitions of final reads, until no key is behind or the time for convergence is over."""
 

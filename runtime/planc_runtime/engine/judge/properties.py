@@ -1,6 +1,6 @@
 """The verdict on `history is PROPERTY`, with the evidence that each property needs."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import count
@@ -49,6 +49,7 @@ lazy from planc_runtime.checkers.windowed_history import windowed
 lazy from planc_runtime.engine.judge.interrupted_takes import unless_interrupted
 lazy from planc_runtime.engine.judge.leases import Leases, as_doubt_about_sessions
 lazy from planc_runtime.engine.judge.paged_reads import unless_paged
+lazy from planc_runtime.engine.judge.shard_evidence import Review, on_held_data
 lazy from planc_runtime.engine.judge.survivors import Coverage
 
 LOST = "no-acknowledged-write-lost"
@@ -81,7 +82,27 @@ class PropertyCheck:
             verdict = unless_keys_dropped(verdict, self.history())
         if claim.window is None and claim.prop in NEED_FINAL_READS | NEED_FINAL_READS_OF_EACH_NODE:
             verdict = with_probe_lag(verdict, self.record, self.faults, is_about_loss=False)
-        return self._review_leases(verdict) if _may_be_leased(claim) else verdict
+        verdict = self._review_leases(verdict) if _may_be_leased(claim) else verdict
+        if not self.may_rest_on_other_shards(verdict):
+            return verdict
+
+        def review(own: Sequence[History], fault: Fault) -> Verdict:
+            is_reviewed = not claim.has_own_model and fault.start in covered
+            return holds_across(claim.prop, verdict, own[0], [fault]) if is_reviewed else verdict
+
+        coverage = self._coverage()
+        covered = {each.start for each in coverage.faults}
+        return self.on_held_data(verdict, [coverage.history], review)
+
+    def may_rest_on_other_shards(self, verdict: Verdict) -> bool:
+        is_possible = self.record.rules.may_be_sharded and bool(self.record.faults)
+        return is_possible and verdict.result is Result.PASSED
+
+    def on_held_data(
+        self, verdict: Verdict, histories: Sequence[History], review: Review
+    ) -> Verdict:
+        number = self.claim.number if self.gathers else None
+        return on_held_data(verdict, histories, self.record, review, number)
 
     def _has_reads_off_route(self) -> bool:
         """Such reads can show that data has survived, but violate nothing if they are stale."""

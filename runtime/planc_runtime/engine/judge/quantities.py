@@ -101,6 +101,8 @@ def of_operations(
         shared=view.history(shared_history(wanted.on, record))
         if row.needs_shared_history
         else None,
+        shards=record.shards if row.of_outages else None,
+        most_shards=record.most_shards,
     )
 
 

@@ -4,6 +4,7 @@ detectable.
 Workloads are unchanged in scenarios whose checks need no such keys.
 """
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from planc_runtime.engine.nodes.template_rendering import number
@@ -46,20 +47,30 @@ class ReservedKeys:
             return self.oplog.grants.setdefault(workload.key_name, {})
         return None
 
+    def reserves(self, workload: Workload) -> bool:
+        is_needed = RESERVED_KEYS in self.rules or FIRST_WRITE in self.rules
+        return is_needed and self.reader_of(workload) is not None
+
+    def first_of_run(self, workload: Workload, run: int) -> int:
+        """Return the first number that a load may reserve, given the number of earlier loads."""
+        return self.first_reserved(workload) + run * _RANGE
+
     def reservation_for(
-        self, spec: LoadSpec, workload: Workload, seconds: float | None
+        self, spec: LoadSpec, workload: Workload, seconds: float | None, of_shards: Sequence[int]
     ) -> Reservation | None:
         """Return the keys that keep the evidence which the expectations of a scenario need."""
         durable = RESERVED_KEYS in self.rules
-        if not (durable or FIRST_WRITE in self.rules) or self.reader_of(workload) is None:
+        if not self.reserves(workload):
             return None
         run = max(place for place, each in enumerate(self.phases.workloads) if each is workload)
-        first = self.first_reserved(workload) + run * _RANGE
+        first = self.first_of_run(workload, run)
         max_keys = max(3, min(_MAX_KEYS, _MAX_BYTES // (spec.values.high or spec.values.low or 1)))
         pause = max(_MIN_PAUSE * _MAX_KEYS, seconds or 0.0) / max_keys
         deletes = self.deletes_reserved_keys(workload)
         last = first + _RANGE - 1
-        return Reservation(first, last, durable or deletes, pause, deletes=deletes)
+        return Reservation(
+            first, last, durable or deletes, pause, deletes=deletes, of_shards=of_shards
+        )
 
     def deletes_reserved_keys(self, workload: Workload) -> bool:
         """Return whether a load deletes some reserved keys, which a restart could bring back."""

@@ -43,6 +43,8 @@ class LoadOrder:
     generated: Sequence[Any] = ()
     """The values that a schema has given."""
     is_alone: bool = True
+    keys_of_shards: Sequence[int] = ()
+    """See `Reservation.of_shards`."""
 
 
 class PlannedLoad(NamedTuple):
@@ -94,7 +96,9 @@ class LoadPlanner:
             values=replace(declared.values, generated=order.generated),
             rules=self.policy.rules,
             grants=self.reserved_keys.grants_for(declared, workload),
-            reservation=self.reserved_keys.reservation_for(declared, workload, seconds),
+            reservation=self.reserved_keys.reservation_for(
+                declared, workload, seconds, order.keys_of_shards
+            ),
             shares_keys=is_stress and (has_property or repeats_keys(declared, seconds)),
             pairs_only=is_stress and self.config.pairs_only,
             allows_side_probes=is_stress and watches_sides and may_log_in,

@@ -10,6 +10,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import MajorityOutage
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
+from planc_runtime.history import FaultWindow, Timeline
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.plan.expressions.expr import Qualified, Refuted
@@ -19,7 +20,7 @@ from planc_runtime.results.summary import Reason
 from planc_vocabulary.faults import DAMAGING, FREEZING, HEALED_BY_START
 from planc_vocabulary.operation_verbs import READING_VERBS
 from planc_vocabulary.result_kinds import ResultKind
-lazy from planc_runtime.checkers.measures.key_outages import key_outages
+lazy from planc_runtime.checkers.measures.shard_outages import outages_of_keys
 
 _REMOVING = HEALED_BY_START | FREEZING | {"isolate"}
 _RECENT = 1.0
@@ -46,6 +47,9 @@ class _Absence:
     changes: list[Operation] = field(default_factory=list)
     """Those that have ended."""
     keys_judged_at: float = -inf
+    looked_up: int = 0
+    """The number of changes whose shards have been asked for."""
+    looked_up_at: float = -inf
 
     @property
     def silent_since(self) -> float:
@@ -73,7 +77,8 @@ class MajorityService:
     ) -> None:
         self._nodes, self._dependencies, self._bound = nodes, dependencies, bound
         self._faults, self._oplog, self._extender = faults, oplog, extender
-        self._phases = extender.phases
+        self._phases, self._record = extender.phases, extender.recorder.run_results.record
+        self._names = {node.display_name for node in nodes}
         self._absence: _Absence | None = None
         self._violation: Refuted | None = None
         self._doubt = ""
@@ -99,6 +104,19 @@ class MajorityService:
             raise NotObserved("the load runs in other processes; move the `always` before `run`")
         self._update()
         return self._violation or Qualified(self._doubt)
+
+    def take_new_changes(self) -> Sequence[Operation]:
+        """Return the changes whose shards it needs to know, at most once in a second."""
+        absence, now = self._absence, self._phases.now()
+        if absence is None or absence.is_decided or now < absence.looked_up_at + _RECENT:
+            return ()
+        absence.looked_up_at = now
+        new = absence.changes[absence.looked_up :]
+        # They are kept for later, because a failure may follow them.
+        if all(each.served for each in new):
+            return ()
+        absence.looked_up = len(absence.changes)
+        return new
 
     def _has_missed_brief_load(self) -> bool:
         """Return whether a whole load fell between two observations, as a few operations can.
@@ -144,7 +162,11 @@ class MajorityService:
     def _judge_keys(self, absence: _Absence) -> None:
         """The majority must serve each key. One shard may have lost all its nodes in a minority."""
         now = absence.keys_judged_at = self._phases.now()
-        for outage in key_outages(absence.changes, absence.began, now):
+        away = FaultWindow("", absence.began, None, tuple(e.display_name for e in absence.away))
+        timeline, shards = Timeline(absence.began, now, [away]), self._record.shards
+        for outage in outages_of_keys(absence.changes, timeline, shards, len(self._nodes)):
+            if outage.doubt and outage.length > self._bound:
+                self._doubt = self._doubt or outage.doubt
             began, ended = max(outage.certain, key=lambda e: e[1] - e[0], default=(now, now))
             if self._extender.patience(began, self._bound).is_over(ended):
                 seconds = ended - began
@@ -157,7 +179,7 @@ class MajorityService:
         cluster = self._nodes[0].cluster
         new = [each for each in operations[self._unread :] if each.cluster in (None, cluster)]
         waiting, self._in_flight, self._unread = [*self._in_flight, *new], [], len(operations)
-        for operation in waiting:
+        for operation in filter(self._is_for_own_shard, waiting):
             if operation.completed is None and operation.error is None:
                 self._in_flight.append(operation)
             elif is_change(normalized := normalize_operation(operation)):
@@ -171,6 +193,11 @@ class MajorityService:
                     absence.asked.add(operation.node)
                 if operation.error and not operation.served and operation.node not in away:
                     absence.last_failure = operation
+
+    def _is_for_own_shard(self, operation: Operation) -> bool:
+        """If the plan names the nodes of one shard, the changes of the others show nothing."""
+        shards = self._record.shards
+        return shards.members.isdisjoint(self._names) or shards.may_hold(self._names, operation)
 
     def _end_outage(self, absence: _Absence, now: float) -> None:
         """Judge an outage that has outlasted the bound, but ended while planc was still waiting.

@@ -1,8 +1,10 @@
 """On-demand readers of a node's readiness, resource usage and metrics, for plan expressions."""
 
 import asyncio
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from math import inf
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
@@ -18,11 +20,13 @@ from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.backend import CountsConnections, CrashesChildren
 from planc_runtime.plan.expressions.expr import Qualified, Refuted
 from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, NotNodes, NotObserved
 from planc_runtime.plan.values.nodeset import Each, NodeSet, NodeView
 lazy from planc_runtime.engine.monitor import failovers, majority_service
+lazy from planc_runtime.engine.monitor.leader_changes import takeovers, without_first_claims
 lazy from planc_runtime.engine.monitor.prometheus_parser import InvalidMetrics, sample_sum
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
@@ -43,6 +47,9 @@ class ValueReaders:
     oplog: OperationLog
     extender: WaitExtender
     observations: Observations
+    shards_of: Callable[[str], Awaitable[Collection[frozenset[ClusterNode]]]]
+    learn_owners: Callable[[Sequence[Operation]], Awaitable[None]]
+    """Enters the shards of some requests in the record."""
     _failovers: Failovers | None = None
     _majorities: dict[tuple[tuple[NodeView, ...], float], MajorityService] = field(
         default_factory=dict
@@ -92,7 +99,10 @@ class ValueReaders:
             self._majorities[target.nodes, bound] = majority_service.MajorityService(
                 nodes, needed, bound, self.faults, self.oplog, self.extender
             )
-        return self._majorities[target.nodes, bound].read()
+        service = self._majorities[target.nodes, bound]
+        if changes := service.take_new_changes():
+            await self.learn_owners(changes)
+        return service.read()
 
     async def _resource(self, name: str, node: ClusterNode) -> Any:
         return (await resource_usage(node, self.topology.world))[name]
@@ -123,10 +133,18 @@ class ValueReaders:
         return await _of_each(share, target)
 
     async def _leader_changes(self, target: NodeSet) -> int:
-        leaders = [self.observations.leaders.get(each, []) for each in target.clusters]
-        if not all(leaders):
+        leaders = {each: self.observations.leaders.get(each, []) for each in target.clusters}
+        if not all(leaders.values()):
             raise NotObserved("no node has been seen in the role `leader`")
-        return sum(node in target.nodes for each in leaders for node in each[1:])
+        count, terms = 0, self.observations.first_terms
+        for cluster, own in leaders.items():
+            shards, ready_at = (
+                await self.shards_of(cluster),
+                self.topology.ready_at.get(cluster, inf),
+            )
+            changes = takeovers(without_first_claims(own, shards, terms, ready_at), shards)
+            count += sum(node in target.nodes for node in changes)
+        return count
 
     async def _connections(self, node: ClusterNode) -> int:
         world = self.topology.world

@@ -66,6 +66,12 @@ class Topology:
     def nodes_of(self, cluster: str) -> Sequence[ClusterNode]:
         return self.clusters.get(cluster, ())
 
+    @property
+    def may_be_sharded(self) -> bool:
+        """Two shards need two nodes of a cluster, or a third node that routes to them."""
+        sizes = list(map(len, self.clusters.values()))
+        return sum(sizes) > 2 or 2 in sizes
+
     def branch(
         self, spawn: Callable[[], asyncio.Task[None]], *, may_start: bool, is_awaited: bool = True
     ) -> None:

@@ -39,6 +39,8 @@ class Rules(Fact):
     reads_history_itself: bool = False
     """True if a function of the plan gets the history."""
     doubt_of_pass: str = ""
+    may_be_sharded: bool = False
+    """Whether it has enough nodes for that."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,6 +89,8 @@ class FaultFacts(Fact):
     is_triggered: bool
     is_aimed: bool
     """True if it was timed against one write, which it may also follow."""
+    cut_off: tuple[str, ...] = ()
+    """For a partition, the nodes outside its largest side."""
 
     @property
     def key(self) -> Hashable:

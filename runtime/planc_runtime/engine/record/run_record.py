@@ -92,6 +92,10 @@ class RunRecord:
         return Shards()
 
     @property
+    def most_shards(self) -> int:
+        return len(self.nodes) if self.rules.may_be_sharded else 1
+
+    @property
     def rules(self) -> Rules:
         return self._latest(Rules())
 

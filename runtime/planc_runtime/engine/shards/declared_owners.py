@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from planc_runtime.checkers.shards import Key
+from planc_runtime.clients.routing.places import places_in
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.shards.questions import Owners, Questions, node_at
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -27,8 +28,7 @@ class DeclaredOwners:
             replies = await self.questions.ask(node, operation, ((each,) for each in open_keys))
             for key, reply in zip(open_keys, replies, strict=False):
                 if reply.outcome is Outcome.OK and reply.value != []:
-                    places = reply.value if isinstance(reply.value, list | tuple) else [reply.value]
-                    found[key] = frozenset(self._node(key, each) for each in places)
+                    found[key] = frozenset(self._node(key, e) for e in places_in(reply.value))
         return found
 
     def _node(self, key: Key, place: object) -> ClusterNode:

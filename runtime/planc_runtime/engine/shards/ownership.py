@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from string import ascii_lowercase, digits
 
-from planc_runtime.checkers.shards import Key, Shard, Shards, name_of
+from planc_runtime.checkers.shards import KEYS_PER_NODE, Key, Shard, Shards, name_of
 from planc_runtime.engine.clients.factory import ClientFactory, enables_redis_cluster
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.record.facts import KeyOwners
@@ -21,8 +21,6 @@ from planc_runtime.plan.values.nodeset import NodeSet
 from planc_runtime.plan.values.value_formatting import show
 from planc_vocabulary.operation_verbs import OWNERS
 
-KEYS_PER_NODE = 10
-"""A sample with this many keys for each node misses a shard once in 20,000 times."""
 _DECLARE = f"give the client an operation `{OWNERS}(k)` that returns the names of the key's nodes"
 
 
@@ -50,7 +48,8 @@ class Ownership:
         cluster = own if self.is_announced(own) else next(others, own)
         if (source := self._source(cluster)) is None:
             raise NotNodes(f"no client can find the owners of a key in {own}", help=_DECLARE)
-        if await self.shards(cluster, [key]):
+        await self.survey(cluster, [key])
+        if self.shards(cluster):
             found = await source.owners([key])
             self._note(cluster, found)
             if key in found:
@@ -60,7 +59,7 @@ class Ownership:
                 message = f"no node of {own} redirects a read, so the owners of a key are unknown"
                 raise NotNodes(message, help=_DECLARE)
             return NodeSet(target.nodes)
-        raise Missing(f"no node of {own} has told the owners of {show(key)}")
+        raise Missing(f"no node of {own} has reported the owners of {show(key)}")
 
     def is_announced(self, cluster: str) -> bool:
         """Return whether the plan says that a cluster may be sharded, by its client or service."""
@@ -75,8 +74,8 @@ class Ownership:
     async def learn(self, cluster: str, keys: Sequence[Key]) -> dict[str, Shard]:
         """Look up some keys if a cluster is sharded, and return their owners by `name_of`."""
         try:
-            source = self._source(cluster)
-            if source is None or not keys or not await self.shards(cluster, keys):
+            await self.survey(cluster, keys)
+            if (source := self._source(cluster)) is None or not self.shards(cluster):
                 return {}
             self._note(cluster, await source.owners(keys))
         except NotNodes as mistake:
@@ -85,14 +84,33 @@ class Ownership:
         found = {name_of(key): self.known.owners(cluster, key) for key in keys}
         return {name: shard for name, shard in found.items() if shard}
 
-    async def shards(self, cluster: str, keys: Sequence[Key] = ()) -> set[frozenset[ClusterNode]]:
-        """Return the nodes of each shard, by a sample of keys that begins with those given."""
-        if cluster not in self._layouts and (source := self._source(cluster)) is not None:
-            size = KEYS_PER_NODE * len(self.factory.topology.nodes_of(cluster))
-            await self._survey(cluster, source, [*keys[:size], *_made_up(keys, size)])
+    async def keys_at(
+        self, cluster: str, nodes: Sequence[str], keys: Sequence[Key]
+    ) -> dict[str, list[Key]] | None:
+        """Return the keys that each of some nodes must have, or None if they form no shards."""
+        owners, tag = await self.learn(cluster, keys), self.factory.topology.tag_of(cluster)
+        names = {node: tag.display_name(node) for node in nodes}
+        if not owners or self.known.members.isdisjoint(names.values()):
+            return None
+        # A node that redirects every key may be a replica that has lost them all.
+        is_complete = not isinstance(self._source(cluster), RedirectOwners)
+        return {
+            node: [key for key in keys if name in owners.get(name_of(key), (name,))]
+            if is_complete or name in self.known.members
+            else list(keys)
+            for node, name in names.items()
+        }
+
+    def shards(self, cluster: str) -> set[frozenset[ClusterNode]]:
+        """Return the nodes of each shard that a survey has found."""
         return self._layouts.get(cluster, set())
 
-    async def _survey(self, cluster: str, source: Source, sample: Sequence[Key]) -> None:
+    async def survey(self, cluster: str, keys: Sequence[Key] = ()) -> None:
+        """Find the shards of a cluster once, by a sample that begins with some keys."""
+        if cluster in self._layouts or (source := self._source(cluster)) is None:
+            return
+        size = KEYS_PER_NODE * len(self.factory.topology.nodes())
+        sample = [*keys[:size], *_made_up(keys, size)]
         found = await source.owners(sample)
         shards = set(found.values())
         if len(shards) > 1 and isinstance(source, RedirectOwners):

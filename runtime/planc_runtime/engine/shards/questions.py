@@ -5,13 +5,12 @@ They are in no history, and neither a fault of the clients nor a control touches
 
 import asyncio
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Protocol
-from urllib.parse import urlsplit
 
 from planc_runtime.checkers.shards import Key
 from planc_runtime.clients.connect import connect
+from planc_runtime.clients.routing.places import at_place
 from planc_runtime.clients.spec import Arguments, OperationSpec
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -31,7 +30,7 @@ class Source(Protocol):
     """A way to learn the owners of keys."""
 
     async def owners(self, keys: Sequence[Key]) -> Owners:
-        """Return the present owners. A key is left out if no node tells them."""
+        """Return the present owners. A key is left out if no node reports them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,16 +88,7 @@ def _is_starting(node: ClusterNode, reply: Reply) -> bool:
 
 
 def node_at(place: str, nodes: Sequence[ClusterNode]) -> ClusterNode | None:
-    """Return the first node that has a name, or an address such as `10.0.0.2:80` or a URL."""
-    host, port = place, None
-    # A bare IPv6 address is no valid part of a URL.
-    with suppress(ValueError):
-        parts = urlsplit(place if "//" in place else f"//{place}")
-        host, port = parts.hostname or place, parts.port
-    found = [each for each in nodes if not {place, host}.isdisjoint(_names(each))]
-    # Nodes may share an address.
-    listening = (each for each in found if port in each.placement.ports.values())
-    return next(listening, found[0] if found else None)
+    return at_place(place, nodes, _names, lambda node: list(node.placement.ports.values()))
 
 
 def _names(node: ClusterNode) -> list[str]:

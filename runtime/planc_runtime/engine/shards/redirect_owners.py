@@ -6,7 +6,6 @@ from dataclasses import dataclass, field
 
 from planc_runtime.checkers.shards import Key
 from planc_runtime.clients.http.redirects import MISDIRECTED
-from planc_runtime.clients.spec import OperationSpec
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.shards.questions import Owners, Questions, node_at
 from planc_runtime.engine.task_groups import run_concurrently
@@ -19,7 +18,7 @@ class RedirectOwners:
     """Implements `Source`."""
 
     questions: Questions
-    reads: Sequence[OperationSpec]
+    reads: Sequence[str]
     """The client's read, and its local read if it has one."""
     has_seen_redirect: bool = False
     _answers: dict[Key, dict[ClusterNode, set[ClusterNode]]] = field(
@@ -38,7 +37,7 @@ class RedirectOwners:
     async def redirects(self, node: ClusterNode, key: Key) -> bool:
         if node not in self.questions.running:
             return False
-        replies = await self.questions.ask(node, self.reads[0], [(key,)])
+        replies = await self.questions.ask(node, self.questions.operation(self.reads[0]), [(key,)])
         return any(self._named(each) not in (None, {node}) for each in replies)
 
     def _shown(self, key: Key) -> frozenset[ClusterNode]:
@@ -48,7 +47,7 @@ class RedirectOwners:
 
     async def _ask(self, node: ClusterNode, keys: Sequence[Key]) -> None:
         shown: dict[Key, set[ClusterNode]] = {}
-        for read in self.reads:
+        for read in map(self.questions.operation, self.reads):
             replies = await self.questions.ask(node, read, ((each,) for each in keys))
             for key, reply in zip(keys, replies, strict=False):
                 if reply.succeeded or reply.reply_class in KEY_MISSING:

@@ -40,26 +40,20 @@ class SlotOwners:
     """Implements `Source`."""
 
     questions: Questions
-    keyed: OperationSpec | None
+    keyed: str | None
     """An operation that takes only a key. Its command shows the key's name on the server."""
     _slots: dict[ClusterNode, list[range]] = field(default_factory=dict)
     """The slots of each node's shard."""
 
     async def owners(self, keys: Sequence[Key]) -> Owners:
         await self._read_slots()
-        slots = {key: self._slot_of(key) for key in keys}
+        keyed = None if self.keyed is None else self.questions.operation(self.keyed)
+        slots = {key: _slot_of(key, keyed) for key in keys}
         owners = {slot: self._owners_of(slot) for slot in set(slots.values())}
         return {key: owners[slot] for key, slot in slots.items() if owners[slot]}
 
     def _owners_of(self, slot: int) -> frozenset[ClusterNode]:
         return frozenset(n for n, own in self._slots.items() if any(slot in each for each in own))
-
-    def _slot_of(self, key: Key) -> int:
-        words: tuple[object, ...] = ("GET", key)
-        if self.keyed is not None and self.keyed.build is not None:
-            command = self.keyed.build({self.keyed.parameters[0]: key})
-            words = command.words if isinstance(command, RedisCommand) else words
-        return slot_of(key_of(encode_command(words)) or b"")
 
     async def _read_slots(self) -> None:
         lines: list[_Line] = []
@@ -76,6 +70,14 @@ class SlotOwners:
             # A primary that was replaced while it is down will rejoin its shard as a replica.
             if slots or line.is_own:
                 self._slots[line.node] = slots
+
+
+def _slot_of(key: Key, keyed: OperationSpec | None) -> int:
+    words: tuple[object, ...] = ("GET", key)
+    if keyed is not None and keyed.build is not None:
+        command = keyed.build({keyed.parameters[0]: key})
+        words = command.words if isinstance(command, RedisCommand) else words
+    return slot_of(key_of(encode_command(words)) or b"")
 
 
 def _parsed(text: object, asked: ClusterNode, nodes: Sequence[ClusterNode]) -> Iterator[_Line]:

@@ -23,10 +23,10 @@ def source_of(cluster: str, factory: ClientFactory, oplog: OperationLog) -> Sour
     for each in fitting:
         read = keyed_read(each.client)
         if each.client.over == "redis":
-            return SlotOwners(each, None if read is None else each.operation(read.name))
+            return SlotOwners(each, None if read is None else read.name)
         if each.client.over == "http" and read is not None:
             reads = dict.fromkeys(e.name for e in (read, local_read_of(each.client, read)) if e)
-            return RedirectOwners(each, list(map(each.operation, reads)))
+            return RedirectOwners(each, list(reads))
     return None
 
 

@@ -38,6 +38,7 @@ from planc_runtime.interfaces.reply_class import SERVED
 from planc_runtime.plan.declarations.entities import Client, Workload
 from planc_runtime.plan.statements.actions import Fault
 from planc_runtime.workloads import LoadStats
+from planc_vocabulary.faults import PARTITIONS
 from planc_vocabulary.scenario_facts import Feature
 lazy from planc_runtime.engine.state.division_records import Division
 
@@ -56,7 +57,7 @@ class FactCollector:
     def current(self) -> RunRecord:
         """Bring the record up to date, and return it."""
         record, phases, history = self.recorder.run_results.record, self.phases, self.oplog.history
-        record.note(_rules(self.config))
+        record.note(_rules(self.config, self.topology))
         for name, at in phases.marks.items():
             record.note(Mark(name, at))
         for number, fault in enumerate(self.faults.all):
@@ -116,6 +117,7 @@ class FactCollector:
             fault.is_at_step,
             is_triggered=isinstance(statement, Fault) and statement.trigger is not None,
             is_aimed=bool(fault.part_of) and self.config.is_aimed,
+            cut_off=_cut_off(fault),
         )
 
     def _workload(self, workload: Workload) -> WorkloadFacts:
@@ -152,7 +154,7 @@ def client_facts(client: Client) -> ClientFacts:
     )
 
 
-def _rules(config: ScenarioConfig) -> Rules:
+def _rules(config: ScenarioConfig, topology: Topology) -> Rules:
     declaration, features = config.declaration, config.declaration.facts.features
     return Rules(
         str(locate_scenario(declaration)),
@@ -163,7 +165,15 @@ def _rules(config: ScenarioConfig) -> Rules:
         has_expectations=Feature.EXPECTATION in features,
         reads_history_itself={Feature.HISTORY, Feature.PYTHON} <= features,
         doubt_of_pass=config.strategy.doubt_of_pass,
+        may_be_sharded=topology.may_be_sharded,
     )
+
+
+def _cut_off(fault: ActiveFault) -> tuple[str, ...]:
+    if fault.kind not in PARTITIONS or len(fault.sides) < 2:
+        return ()
+    largest = max(map(len, fault.sides))
+    return tuple(node.display_name for side in fault.sides if len(side) < largest for node in side)
 
 
 def _load(load: LoadStats) -> LoadFacts:

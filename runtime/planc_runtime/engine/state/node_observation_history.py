@@ -109,7 +109,9 @@ class Observations:
         self._holders: dict[tuple[str, str, str], RoleHolders] = {}
         self._leading: set[ClusterNode] = set()
         self.leaders: dict[str, list[ClusterNode]] = {}
-        """For each cluster, the nodes that have become its leader, none twice in a row."""
+        """For each cluster, the nodes that have become a leader, in order."""
+        self.first_terms: dict[ClusterNode, tuple[float, float]] = {}
+        """When each of these nodes was first seen to lead, and then in another role."""
         self.polled = Notifier()
         """Notifies after every poll of a node."""
         self.on_change: list[Callable[[bool], None]] = []
@@ -134,11 +136,16 @@ class Observations:
     def _note_leader(self, node: ClusterNode, is_leader: bool) -> None:
         """A deposed leader that still claims the role does not take over again at each poll."""
         if not is_leader:
+            if node in self._leading:
+                since, until = self.first_terms[node]
+                self.first_terms[node] = since, min(until, self._clock())
             self._leading.discard(node)
         elif node not in self._leading or not self._has_rival(node):
-            self._leading.add(node)
-            if (leaders := self.leaders.setdefault(node.cluster, []))[-1:] != [node]:
+            leaders = self.leaders.setdefault(node.cluster, [])
+            if node not in self._leading or leaders[-1] is not node:
                 leaders.append(node)
+            self._leading.add(node)
+            self.first_terms.setdefault(node, (self._clock(), math.inf))
 
     def _has_rival(self, node: ClusterNode) -> bool:
         others = (each for each in self._leading if each is not node)

@@ -65,6 +65,7 @@ class OpenClaims:
 
     async def examine(self, number: int, location: SourceLocation | None, claim: Claim) -> Finding:
         """Gather what the judge needs for a claim that has been stated, and return its result."""
+        await self._prepare(claim)
         if not isinstance(claim, Observed):
             await self._hear(number, location, claim)
         if isinstance(claim, Property | Durability):
@@ -77,9 +78,14 @@ class OpenClaims:
 
     async def verdict_on(self, claim: Claim) -> Verdict:
         """Return the verdict on a claim that does not count as a result by itself."""
+        await self._prepare(claim)
         while isinstance(found := judge(claim, self._record_for(claim)), Need):
             await self.gatherer.gather(found)
         return found
+
+    async def _prepare(self, claim: Claim) -> None:
+        if any(isinstance(each, Property | Durability) for each in leaves(claim)):
+            await self.gatherer.prepare_for_data()
 
     def may_postpone(self) -> bool:
         """A timeline goes on meanwhile, and the next check could trigger a fault that is armed."""

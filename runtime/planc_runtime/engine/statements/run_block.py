@@ -40,8 +40,10 @@ from planc_runtime.results.progress_messages import Phase
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.measures import MEASURES
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
+    from planc_runtime.engine.shards.lookups import Lookups
     from planc_runtime.interfaces.suites import RunsSuite
 
 
@@ -219,6 +221,7 @@ class BlockRunner:
     open_suite: Callable[[Suite], Awaitable[RunsSuite]]
     conclude_suite: Callable[[RunsSuite], Awaitable[None]]
     read_counters: Callable[[], Awaitable[None]]
+    lookups: Callable[[], Lookups]
 
     def __post_init__(self) -> None:
         self.suites: dict[Suite, RunsSuite] = {}
@@ -252,13 +255,27 @@ class BlockRunner:
             await runner.prepare(is_load=length is not None, has_statements=bool(collected.planned))
             suites.append(runner)
         await self.read_counters()
-        began = self.context.now()
+        began, first = self.context.now(), len(self.oplog.history)
         async with self.load_runner.subscribed(workloads):
             await self.execute(collected, workloads, length, rate, until, suites)
         await self.proof.after_block()
+        await self._learn_shards_of_outages(first)
         self.load_runner.check_flows(workloads, began)
         for runner in suites:
             await self.conclude_suite(runner)
+
+    async def _keys_of_shards(self, workload: Workload, place: int) -> Sequence[int]:
+        reserved = self.load_runner.reserved_keys
+        if not (self.load_runner.topology.may_be_sharded and reserved.reserves(workload)):
+            return ()
+        first = reserved.first_of_run(workload, len(self.phases.workloads) + place)
+        prefix = reserved.key_prefix(workload)
+        return await self.lookups().numbers_for_each_shard(workload.on.name, prefix, first)
+
+    async def _learn_shards_of_outages(self, first_operation: int) -> None:
+        measures = (MEASURES[each] for each in self.config.declaration.facts.measures)
+        if self.load_runner.topology.may_be_sharded and any(each.of_outages for each in measures):
+            await self.lookups().for_outages(self.oplog.history.operations[first_operation:])
 
     async def execute(
         self,
@@ -278,6 +295,7 @@ class BlockRunner:
             w: await self.workload_values.values_for(w, seconds, rate, place)
             for place, w in enumerate(workloads)
         }
+        of_shards = {w: await self._keys_of_shards(w, place) for place, w in enumerate(workloads)}
         await self.upgrades.prepare([*actions for _, actions in block.planned])
         first_operation = len(self.oplog.history)
         monitors = [self.conditions.monitor(*each) for each in block.conditions]
@@ -315,7 +333,12 @@ class BlockRunner:
                         LoadOrder, seconds=seconds, rate=rate, is_alone=len(workloads) == 1
                     )
                     orders = (
-                        order(generated=values[w], may_end_early=w in ends) for w in workloads
+                        order(
+                            generated=values[w],
+                            may_end_early=w in ends,
+                            keys_of_shards=of_shards[w],
+                        )
+                        for w in workloads
                     )
                     return [
                         group.create_task(run(w, each, until=ends.get(w), start=start))

@@ -84,6 +84,7 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         reserved_keys,
         faults,
         run.retries,
+        monitoring.lookups,
     )
     return Evidence(
         load_policy,

@@ -24,12 +24,13 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.wiring.state import RunState
 from planc_vocabulary.scenario_facts import Feature
 lazy from planc_runtime.engine.calls.status_calls import StatusCalls
-lazy from planc_runtime.engine.shards import ownership
+lazy from planc_runtime.engine.shards import lookups
+lazy from planc_runtime.engine.shards.ownership import Ownership
 lazy from planc_runtime.engine.watches import measure_values
 lazy from planc_runtime.engine.watches.recent_measures import RecentMeasures
 
 if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a field's type.
-    from planc_runtime.engine.shards.ownership import Ownership
+    from planc_runtime.engine.shards.lookups import Lookups
     from planc_runtime.engine.watches.measure_values import MeasureValues
 
 
@@ -49,7 +50,7 @@ class Monitoring:
     context: EvalContext
     """The run's context, extended with the values that are read from the nodes."""
     measures: Callable[[], MeasureValues]
-    ownership: Callable[[], Ownership]
+    lookups: Callable[[], Lookups]
 
 
 def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Monitoring:
@@ -83,7 +84,7 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
     gauges = ResourceGauges(config, topology, context)
     scraper = MetricsScraper(config, context, user_code, commands, recorder.window_boundary)
     monitors = Monitors(config, world, run.overload, log_timestamps, observer, gauges, scraper)
-    owners = cache(lambda: ownership.Ownership(clients(), run.oplog, recorder))
+    of_shards = cache(lambda: lookups.Lookups(Ownership(clients(), run.oplog, recorder), faults))
     readers = ValueReaders(
         topology,
         user_code,
@@ -93,11 +94,13 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
         run.oplog,
         run.extender,
         run.observations,
+        lambda cluster: of_shards().shards_with_leaders(cluster),
+        lambda operations: of_shards().for_outages(operations),
     ).by_name()
     aim = Aim(recorder.remark)
     measures = cache(partial(_measure_values, run, scraper, gauges))
     readers |= aim.functions() | {"measure": lambda *given: measures().read(*given)}
-    readers["owners"] = lambda *given: owners().owners_among(*given)
+    readers["owners"] = lambda *given: of_shards().ownership.owners_among(*given)
     run.oplog.is_watched |= Feature.WATCHED_MEASURE in config.declaration.facts.features
     return Monitoring(
         aim,
@@ -113,7 +116,7 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
         monitors,
         replace(context.with_readers(readers), poll=observer.refresh),
         measures,
-        owners,
+        of_shards,
     )
 
 

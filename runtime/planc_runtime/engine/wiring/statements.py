@@ -119,6 +119,7 @@ def build_statements(
         partial(_open_suite, run, requests),
         commands.after_block,
         monitoring.scraper.catch_up,
+        monitoring.lookups,
     )
     backlog = partial(_backlog_drain, run, blocks)
     searches = Searches(

@@ -94,11 +94,7 @@ class Gateway(Service):
     """Has no data of its own, so any number of them keep the guarantees of their backend."""
 
     async def respond(self, operation, key, body):
-        try:
-            code, text = await post(os.environ["BACKEND"], 8000, f"/{operation}/{key}", body)
-        except (EOFError, OSError):
-            return Status(502, "{}")
-        return json.loads(text)["value"] if code == 200 else Status(code, text)
+        return await forward(os.environ["BACKEND"], operation, key, body)
 
     async def stream(self, reader, writer):
         with contextlib.closing(writer), contextlib.suppress(EOFError, OSError):
@@ -114,12 +110,35 @@ class Gateway(Service):
         await super().run()
 
 
+class Shard:
+    """Mixin that serves only some keys. SHARDING says what becomes of the others."""
+
+    async def respond(self, operation, key, body):
+        number, peers = key.rpartition("-")[2], list(self.node.peers)
+        owner = peers[(int(number) if number.isdigit() else len(key)) % len(peers)]
+        if operation == "owners":
+            return [owner.name]
+        if owner.name == self.node.name:
+            return await super().respond(operation, key, body)
+        if os.environ["SHARDING"] == "disowns":
+            return Status(421, "{}")
+        return await forward(owner.ip, operation, key, body)
+
+
 class GossipingReplica(Replica):
     async def run(self):
         self.transport, _ = await asyncio.get_running_loop().create_datagram_endpoint(
             lambda: self, local_addr=(self.node.address, self.node.ports["gossip"])
         )
         await asyncio.gather(self.gossip(), super().run())
+
+
+async def forward(host, operation, key, body):
+    try:
+        code, text = await post(host, 8000, f"/{operation}/{key}", body)
+    except (EOFError, OSError):
+        return Status(502, "{}")
+    return json.loads(text)["value"] if code == 200 else Status(code, text)
 
 
 async def post(host, port, path, document):
@@ -137,4 +156,5 @@ async def post(host, port, path, document):
 async def main(node):
     module, name = os.environ["SYSTEM"].split(":")
     service = getattr(importlib.import_module(module), name)
-    await type(name, (Defect, service), {})(node).run()
+    mixins = (Shard, Defect) if "SHARDING" in os.environ else (Defect,)
+    await type(name, (*mixins, service), {})(node).run()

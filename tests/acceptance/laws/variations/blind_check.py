@@ -4,7 +4,7 @@ from dataclasses import replace
 from random import Random
 
 from .. import checks, problems, systems
-from ..case import Case, Defect
+from ..case import Case, Defect, Sharding
 from ..law import Cases, Demand, Law, named
 
 _QUANTIFIERS = (
@@ -158,6 +158,19 @@ def series_that_does_not_exist(rng: Random) -> Cases:
     return case.checking(check), case.checking(blind)
 
 
+def hidden_owners(rng: Random) -> Cases:
+    case = replace(problems.dead_shard(rng), keys=rng.choice((100, 1000, 100_000)))
+    return replace(case, sharding=Sharding.NAMES_OWNERS), replace(case, sharding=Sharding.FORWARDS)
+
+
+def restart_of_a_shard_without_data(rng: Random) -> Cases:
+    """The only key belongs to n1. A node that forwards in silence could hold any key."""
+    case = problems.forgetting_shard(rng)
+    sharding = rng.choice((Sharding.DISOWNS, Sharding.NAMES_OWNERS))
+    case = replace(case, sharding=sharding, keys=1)
+    return case, replace(case, faults=(case.faults[0].replace("n1", "n2"),))
+
+
 LAW = Law(
     "blind-check",
     "A check that could not have failed does not pass.",
@@ -178,6 +191,8 @@ LAW = Law(
         reply_with_fewer_steps,
         fault_that_meets_nothing,
         series_that_does_not_exist,
+        hidden_owners,
+        restart_of_a_shard_without_data,
     ),
     real_time_variations={},
 )

@@ -105,6 +105,12 @@ def check_between_loads(rng: Random) -> Cases:
     return case, replace(case, after=(check, *case.after))
 
 
+def check_of_shards(rng: Random) -> Cases:
+    case = rng.choice((problems.dead_shard, problems.forgetting_shard))(rng)
+    check = rng.choice((problems.promise(rng, case), "expect downtime < 1h"))
+    return case, replace(case, after=(check, *case.after))
+
+
 LAW = Law(
     "further-check",
     "A further check never turns a failure into a pass.",
@@ -119,6 +125,7 @@ LAW = Law(
         condition,
         invariant,
         check_between_loads,
+        check_of_shards,
     ),
     real_time_variations={},
 )

@@ -143,6 +143,17 @@ def subscribers(rng: Random) -> Cases:
     return case, case.with_defect(operation="feed")
 
 
+def shard(rng: Random) -> Cases:
+    case = rng.choice((problems.dead_shard, problems.forgetting_shard))(rng)
+    return case, replace(case, faults=(case.faults[0].replace("n1", rng.choice(("n2", "n3"))),))
+
+
+def division_of_the_keys(rng: Random) -> Cases:
+    """The node has all keys, or a third of them."""
+    case = problems.forgetting_shard(rng)
+    return replace(case, sharding=None), case
+
+
 LAW = Law(
     "moved-defect",
     "A defect counts wherever it is: at any node, operation, key, status, protocol or time.",
@@ -163,6 +174,8 @@ LAW = Law(
         time_of_damage,
         time_of_a_loss,
         subscribers,
+        shard,
+        division_of_the_keys,
     ),
     real_time_variations=named(protocol_of_real_processes),
 )

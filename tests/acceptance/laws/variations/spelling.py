@@ -4,7 +4,7 @@ from dataclasses import replace
 from random import Random
 
 from .. import checks, problems
-from ..case import Case
+from ..case import Case, Sharding
 from ..checks import Limit
 from ..law import Cases, Demand, Law, named
 
@@ -166,6 +166,12 @@ def fault(rng: Random) -> Cases:
     )
 
 
+def owners(rng: Random) -> Cases:
+    """A fault names a node, or a key of it."""
+    case = replace(problems.broken_or_healthy_shards(rng), sharding=Sharding.NAMES_OWNERS)
+    return case, replace(case, faults=(case.faults[0].replace("n1", 'owners(store, "key-0")'),))
+
+
 LAW = Law(
     "spelling",
     "The spelling does not matter.",
@@ -185,6 +191,7 @@ LAW = Law(
         flow_of_one_call,
         order_of_checks,
         fault,
+        owners,
     ),
     real_time_variations={},
 )

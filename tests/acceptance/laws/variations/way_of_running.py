@@ -23,6 +23,11 @@ def recheck(rng: Random) -> Cases:
     return case, replace(case, way=Way.RECHECK)
 
 
+def recheck_of_shards(rng: Random) -> Cases:
+    case = problems.broken_or_healthy_shards(rng)
+    return case, replace(case, way=Way.RECHECK)
+
+
 def local(rng: Random) -> Cases:
     """The defect is one that no timing can hide, and that planc need not wait out."""
     case = rng.choice((problems.errors, problems.damage, problems.wrong_answers))(rng)
@@ -35,6 +40,6 @@ LAW = Law(
     "way-of-running",
     "The way of running does not matter.",
     Demand.SAME_VERDICT,
-    named(pytest, pytest_after_a_fault, recheck),
+    named(pytest, pytest_after_a_fault, recheck, recheck_of_shards),
     real_time_variations=named(local),
 )

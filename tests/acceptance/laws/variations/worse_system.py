@@ -87,6 +87,11 @@ def also_slow(rng: Random) -> Cases:
     return case, replace(case, defect=problems.delays(rng).defect)
 
 
+def more_keys_of_a_dead_shard(rng: Random) -> Cases:
+    case = problems.dead_shard(rng)
+    return replace(case, keys=3), replace(case, keys=100_000)
+
+
 LAW = Law(
     "worse-system",
     "A worse system never passes where a better one fails.",
@@ -103,6 +108,7 @@ LAW = Law(
         longer_outage,
         slow_and_then_silent,
         also_slow,
+        more_keys_of_a_dead_shard,
     ),
     real_time_variations={},
 )
