@@ -77,7 +77,7 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.never(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),
@@ -109,11 +109,11 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
         )
 
     # > expect max(nodes(store).status.snapshot_index) == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.max_(planc.nodes_of(store)["status"]["snapshot_index"]) == 0)
 
     # > eventually within 5s same(nodes(store).status.applied) and same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),
@@ -141,7 +141,7 @@ async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
 ) -> None:
 
     # > never same(nodes(compacting).status.applied) and not same(nodes(compacting).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.never(
         planc.both(
             planc.same(planc.nodes_of(compacting)["status"]["applied"]),
@@ -177,11 +177,11 @@ async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
         pass
 
     # > expect away.status.snapshot_index > 50
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(away["status"]["snapshot_index"] > 50)
 
     # > eventually within 5s same(nodes(compacting).status.applied) and same(nodes(compacting).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.same(planc.nodes_of(compacting)["status"]["applied"]),

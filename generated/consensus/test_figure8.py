@@ -49,7 +49,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.never(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),
@@ -82,12 +82,14 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     await s.call(raft.kv, "write", "colour", "green", on=planc.node(store, "n1"))
 
     # > wait until same(nodes(store).status.applied) within 4s
+    # facts: status
     await s.wait_until(
         planc.same(planc.nodes_of(store)["status"]["applied"]),
         within=planc.quantity("4s"),
     )
 
     # > let before = n1.status.last_index
+    # facts: status
     before = await s.fetch("before", planc.node(store, "n1")["status"]["last_index"])
 
     # > partition n1, n2 | n3, n4, n5
@@ -118,7 +120,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     await s.expect(refused["code"] == 503)
 
     # > expect n2.status.last_index > before
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(store, "n2")["status"]["last_index"] > before)
 
     # > crash n1
@@ -197,6 +199,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     )
 
     # > wait until n3.status.last_index > before within 5s
+    # facts: status
     await s.wait_until(
         planc.node(store, "n3")["status"]["last_index"] > before,
         within=planc.quantity("5s"),
@@ -239,7 +242,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     await s.do(planc.heal())
 
     # > eventually within 20s same(nodes(store).status.applied) and same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),

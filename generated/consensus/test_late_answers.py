@@ -47,7 +47,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.never(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),
@@ -80,6 +80,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     await s.call(raft.kv, "write", "colour", "green", on=planc.node(store, "n1"))
 
     # > wait until min(nodes(store).status.applied) == 2 within 4s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(store)["status"]["applied"]) == 2,
         within=planc.quantity("4s"),
@@ -124,6 +125,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
         await s.expect(unanswered["code"] == 503)
 
     # > wait until n2.status.last_index == 5 within 3s
+    # facts: status
     await s.wait_until(
         planc.node(store, "n2")["status"]["last_index"] == 5,
         within=planc.quantity("3s"),
@@ -162,6 +164,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     await s.do(planc.heal(planc.node(store, "n1")))
 
     # > wait until n1.status.last_index == 3 within 3s
+    # facts: status
     await s.wait_until(
         planc.node(store, "n1")["status"]["last_index"] == 3,
         within=planc.quantity("3s"),
@@ -178,6 +181,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     )
 
     # > wait until n4.status.last_index == 4 and n5.status.last_index == 4 within 3s
+    # facts: status
     await s.wait_until(
         planc.both(
             planc.node(store, "n4")["status"]["last_index"] == 4,
@@ -258,7 +262,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     await s.do(planc.heal())
 
     # > eventually within 20s same(nodes(store).status.applied) and same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),

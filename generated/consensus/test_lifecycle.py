@@ -88,6 +88,7 @@ async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
         pass
 
     # > let term = max(nodes(store).status.term)
+    # facts: status
     term = await s.fetch("term", planc.max_(planc.nodes_of(store)["status"]["term"]))
 
     # > stop all of store
@@ -115,7 +116,7 @@ async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
     )
 
     # > expect max(nodes(store).status.term) > term
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.max_(planc.nodes_of(store)["status"]["term"]) > term)
 
     # > run light for 3s
@@ -201,7 +202,7 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     await s.always(planc.count(planc.leaders(sized), by="term") <= 1)
 
     # > expect len(leader(sized).status.members) == size
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.len_(planc.leader(sized)["status"]["members"]) == size)
 
     # > call kv.write("colour", "green") on leader(sized)

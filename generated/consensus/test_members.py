@@ -113,7 +113,7 @@ async def test_two_members_are_added_and_one_is_removed_without_losing_a(
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > expect status(leader(store)).members == ["extra1", "extra2", "n2", "n3"]
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(
         planc.status_of(
             planc.leader(store),

@@ -179,7 +179,7 @@ async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
     )
 
     # > eventually within 5s same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.same(planc.nodes_of(store)["status"]["digest"]),
         within=planc.quantity("5s"),
@@ -288,5 +288,5 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
         await s.expect(size == "small")
 
     # > expect same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.same(planc.nodes_of(store)["status"]["digest"]))

@@ -94,7 +94,7 @@ async def test_the_leader_is_killed_then_paused_every_node_is_restarted(
     )
 
     # > eventually within 5s same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.same(planc.nodes_of(store)["status"]["digest"]),
         within=planc.quantity("5s"),

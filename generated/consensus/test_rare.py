@@ -54,7 +54,7 @@ registers = planc.workload(
 async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.never(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),
@@ -102,7 +102,7 @@ async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > eventually within 5s same(nodes(store).status.applied) and same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),

@@ -162,7 +162,7 @@ async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.never(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),
@@ -200,7 +200,7 @@ async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
         )
 
     # > eventually within 5s same(nodes(store).status.applied) and same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),

@@ -152,6 +152,7 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
                 await s.call(raft.admin, "remove", n["name"], on=planc.leader(store))
 
         # > wait until count(status(leader(store)).members) == size within 5s
+        # facts: status
         await s.wait_until(
             planc.count(planc.status_of(planc.leader(store))["members"]) == size,
             within=planc.quantity("5s"),

@@ -72,7 +72,7 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.never(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),
@@ -115,7 +115,7 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
         )
 
     # > eventually within 5s same(nodes(store).status.applied) and same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),
@@ -125,13 +125,13 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     )
 
     # > expect min(nodes(store).status.snapshot_index) > 200
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.min_(planc.nodes_of(store)["status"]["snapshot_index"]) > 200)
 
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > expect n.status.last_index - n.status.snapshot_index <= 80
-        # facts: check, expectation
+        # facts: check, expectation, status
         await s.expect(n["status"]["last_index"] - n["status"]["snapshot_index"] <= 80)
 
     # > expect history is linearizable
@@ -183,7 +183,7 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
         await s.call(raft.admin, "compact", on=n)
 
     # > eventually within 1s leader(store).status.snapshot_index == leader(store).status.last_index
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.leader(
             store,
@@ -207,7 +207,7 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     )
 
     # > expect len(leader(store).status.members) == 2
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.len_(planc.leader(store)["status"]["members"]) == 2)
 
     # > let seen = call kv.read("colour") on leader(store)
@@ -239,7 +239,7 @@ async def test_retried_requests_are_applied_once_even_across_snapshots(
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.never(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),
@@ -276,7 +276,7 @@ async def test_retried_requests_are_applied_once_even_across_snapshots(
     await s.expect(planc.history().is_("linearizable"))
 
     # > eventually within 5s same(nodes(store).status.applied) and same(nodes(store).status.digest)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.same(planc.nodes_of(store)["status"]["applied"]),

@@ -78,6 +78,7 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     await s.do(planc.resume(late))
 
     # > wait until late.status.applied == early.status.applied and same(nodes(trio).status.term) within 10s
+    # facts: status
     await s.wait_until(
         planc.both(
             late["status"]["applied"] == early["status"]["applied"],
@@ -87,6 +88,7 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     )
 
     # > let term = early.status.term
+    # facts: status
     term = await s.fetch("term", early["status"]["term"])
 
     # > partition early | late
@@ -134,6 +136,7 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     await s.do(planc.slow(planc.links_to(early, voter), planc.quantity("1s")))
 
     # > wait until voter.status.term == term + 1 within 60s
+    # facts: status
     await s.wait_until(
         voter["status"]["term"] == term + 1,
         within=planc.quantity("60s"),
@@ -151,6 +154,7 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     await s.do(planc.partition_one_way(late, voter))
 
     # > wait until late.status.term == term + 1 or early.role == "follower" within 60s
+    # facts: status
     await s.wait_until(
         planc.either(late["status"]["term"] == term + 1, early["role"] == "follower"),
         within=planc.quantity("60s"),

@@ -164,6 +164,7 @@ async def test_the_leader_is_paused_past_the_election_timeout(
     )
 
     # > let term = max(nodes(store).status.raftTerm)
+    # facts: status
     term = await s.fetch(
         "term",
         planc.max_(planc.nodes_of(store)["status"]["raftTerm"]),
@@ -187,7 +188,7 @@ async def test_the_leader_is_paused_past_the_election_timeout(
     )
 
     # > expect max(nodes(store).status.raftTerm) != term
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.max_(planc.nodes_of(store)["status"]["raftTerm"]) != term)
 
     # > expect history is linearizable

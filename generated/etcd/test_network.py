@@ -80,6 +80,7 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     )
 
     # > let term = max(nodes(store).status.raftTerm)
+    # facts: status
     term = await s.fetch(
         "term",
         planc.max_(planc.nodes_of(store)["status"]["raftTerm"]),
@@ -107,7 +108,7 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     )
 
     # > expect max(nodes(store).status.raftTerm) > term
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.max_(planc.nodes_of(store)["status"]["raftTerm"]) > term)
 
     # > expect history is linearizable
@@ -140,6 +141,7 @@ async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     )
 
     # > let term = max(nodes(store).status.raftTerm)
+    # facts: status
     term = await s.fetch(
         "term",
         planc.max_(planc.nodes_of(store)["status"]["raftTerm"]),
@@ -167,7 +169,7 @@ async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     )
 
     # > expect max(nodes(store).status.raftTerm) > term
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.max_(planc.nodes_of(store)["status"]["raftTerm"]) > term)
 
     # > expect history is linearizable

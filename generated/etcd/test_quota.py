@@ -87,7 +87,7 @@ async def test_writes_are_refused_until_an_operator_frees_space(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > eventually within 2s len(n.status.errors) > 0
-        # facts: check, expectation
+        # facts: check, expectation, status
         await s.eventually(
             planc.len_(n["status"]["errors"]) > 0,
             within=planc.quantity("2s"),
@@ -136,7 +136,7 @@ async def test_writes_are_refused_until_an_operator_frees_space(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > call admin.disarm(n.status.member) on n1
-        # facts: check
+        # facts: check, status
         await s.call(
             etcd.admin,
             "disarm",
@@ -147,7 +147,7 @@ async def test_writes_are_refused_until_an_operator_frees_space(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > eventually within 2s len(n.status.errors) == 0
-        # facts: check, expectation
+        # facts: check, expectation, status
         await s.eventually(
             planc.len_(n["status"]["errors"]) == 0,
             within=planc.quantity("2s"),

@@ -143,6 +143,7 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
             # > when n.index > size and n.running {
             if await s.when(planc.both(n["index"] > size, n["running"])):
                 # > let leaving = n.status.member
+                # facts: status
                 leaving = await s.fetch("leaving", n["status"]["member"])
 
                 # > crash n

@@ -76,7 +76,7 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     await s.expect(first_verdict == 42)
 
     # > expect jury.west2.status.dishonest == ["lie"]
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(jury, "west2")["status"]["dishonest"] == ["lie"])
 
     # > heal jury.west2

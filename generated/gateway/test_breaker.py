@@ -100,7 +100,7 @@ async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
     )
 
     # > expect gate.status.tries <= 5
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(gate, "gate")["status"]["tries"] <= 5)
 
     # > expect error rate between "open" and "back" == 100%
@@ -152,11 +152,11 @@ async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
         )
 
     # > expect gate.status.tries <= 5
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(gate, "gate")["status"]["tries"] <= 5)
 
     # > expect gate.status.breaker == "closed"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(gate, "gate")["status"]["breaker"] == "closed")
 
 

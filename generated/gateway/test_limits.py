@@ -151,7 +151,7 @@ async def test_at_above_its_capacity_of_20_s_the_gateway_keeps_its_goodput(
 async def test_the_failure_of_one_node_does_not_cascade(s: planc.Scenario) -> None:
 
     # > always max(gates.status.inside) <= 8
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.always(planc.max_(gates["status"]["inside"]) <= 8)
 
     # > run many_reports for 12s {

@@ -103,7 +103,7 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     )
 
     # > eventually within 5s lb.status.n1.weight == 20
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(talkative, "lb")["status"]["n1"]["weight"] == 20,
         within=planc.quantity("5s"),
@@ -157,7 +157,7 @@ async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
     await s.call(haproxy.nurse, "has_free", "memory", 0, on=planc.node(talkative, "n1"))
 
     # > eventually within 5s lb.status.n1.state == "DRAIN"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(talkative, "lb")["status"]["n1"]["state"] == "DRAIN",
         within=planc.quantity("5s"),
@@ -187,7 +187,7 @@ async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
     )
 
     # > eventually within 5s lb.status.n1.state == "UP" and lb.status.n1.weight == 100
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(talkative, "lb")["status"]["n1"]["state"] == "UP",
@@ -233,7 +233,7 @@ async def test_a_slow_backend_gets_fewer_requests_until_it_is_fast_again(
     # facts: workload=regulars
     async with s.run(regulars, seconds=planc.quantity("4s")) as run:
         # > at 1s eventually within 3s lb.status.n1.weight < 25
-        # facts: check, expectation
+        # facts: check, expectation, status
         run.at(
             planc.quantity("1s"),
             planc.do_eventually(
@@ -265,7 +265,7 @@ async def test_a_slow_backend_gets_fewer_requests_until_it_is_fast_again(
         pass
 
     # > eventually within 5s lb.status.n1.weight == 100
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(talkative, "lb")["status"]["n1"]["weight"] == 100,
         within=planc.quantity("5s"),

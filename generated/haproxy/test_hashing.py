@@ -164,7 +164,7 @@ async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -
     await s.do(planc.crash(planc.node(by_uri, "n2")))
 
     # > eventually within 5s lb.status.n2.state == "DOWN"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(by_uri, "lb")["status"]["n2"]["state"] == "DOWN",
         within=planc.quantity("5s"),
@@ -226,7 +226,7 @@ async def test_by_header_only_the_keys_of_a_dead_backend_move(
     await s.do(planc.crash(planc.node(by_header, "n2")))
 
     # > eventually within 5s lb.status.n2.state == "DOWN"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(by_header, "lb")["status"]["n2"]["state"] == "DOWN",
         within=planc.quantity("5s"),
@@ -288,7 +288,7 @@ async def test_by_parameter_only_the_keys_of_a_dead_backend_move(
     await s.do(planc.crash(planc.node(by_parameter, "n2")))
 
     # > eventually within 5s lb.status.n2.state == "DOWN"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(by_parameter, "lb")["status"]["n2"]["state"] == "DOWN",
         within=planc.quantity("5s"),

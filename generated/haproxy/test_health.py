@@ -122,7 +122,7 @@ async def test_a_backend_that_fails_its_health_check_gets_no_request(
     await s.call(haproxy.nurse, "falls_ill", on=planc.node(fair, "n2"))
 
     # > eventually within 1s lb.status.n2.state == "DOWN"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(fair, "lb")["status"]["n2"]["state"] == "DOWN",
         within=planc.quantity("1s"),
@@ -169,6 +169,7 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
     await s.call(haproxy.nurse, "falls_ill", on=planc.node(gentle, "n2"))
 
     # > wait until lb.status.n2.state == "DOWN" within 5s
+    # facts: status
     await s.wait_until(
         planc.node(gentle, "lb")["status"]["n2"]["state"] == "DOWN",
         within=planc.quantity("5s"),
@@ -179,6 +180,7 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
     await s.call(haproxy.nurse, "gets_well", on=planc.node(gentle, "n2"))
 
     # > wait until lb.status.n2.state == "UP" within 5s
+    # facts: status
     await s.wait_until(
         planc.node(gentle, "lb")["status"]["n2"]["state"] == "UP",
         within=planc.quantity("5s"),
@@ -190,7 +192,7 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
         pass
 
     # > eventually within 10s lb.status.n2.weight == 100
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(gentle, "lb")["status"]["n2"]["weight"] == 100,
         within=planc.quantity("10s"),
@@ -243,7 +245,7 @@ async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
         )
 
         # > at 2s eventually within 3s lb.status.n1.state == "DOWN"
-        # facts: check, expectation
+        # facts: check, expectation, status
         run.at(
             planc.quantity("2s"),
             planc.do_eventually(
@@ -253,7 +255,7 @@ async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
         )
 
     # > eventually within 5s lb.status.n1.state == "UP"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(patient, "lb")["status"]["n1"]["state"] == "UP",
         within=planc.quantity("5s"),
@@ -289,7 +291,7 @@ async def test_a_backend_hangs_with_requests_in_flight_and_they_are(
         )
 
     # > eventually within 5s lb.status.n1.state == "UP"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(patient, "lb")["status"]["n1"]["state"] == "UP",
         within=planc.quantity("5s"),

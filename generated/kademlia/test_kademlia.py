@@ -54,7 +54,7 @@ async def test_every_node_has_peers_and_finds_a_value_that_another_node(
 ) -> None:
 
     # > eventually within 20s min(nodes(network).status.known) >= 8
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.min_(planc.nodes_of(network)["status"]["known"]) >= 8,
         within=planc.quantity("20s"),
@@ -95,6 +95,7 @@ async def test_stored_values_are_found_when_30_of_the_nodes_are_dead(
 ) -> None:
 
     # > wait until min(nodes(network).status.known) >= 8 within 20s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(network)["status"]["known"]) >= 8,
         within=planc.quantity("20s"),

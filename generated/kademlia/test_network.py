@@ -55,6 +55,7 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
 ) -> None:
 
     # > wait until min(nodes(network).status.known) >= 8 within 20s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(network)["status"]["known"]) >= 8,
         within=planc.quantity("20s"),
@@ -105,6 +106,7 @@ async def test_every_node_finds_stored_values_although_every_packet_takes(
 ) -> None:
 
     # > wait until min(nodes(network).status.known) >= 8 within 20s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(network)["status"]["known"]) >= 8,
         within=planc.quantity("20s"),
@@ -147,6 +149,7 @@ async def test_every_node_finds_stored_values_although_every_packet_takes(
 async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) -> None:
 
     # > wait until min(nodes(network).status.known) >= 8 within 20s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(network)["status"]["known"]) >= 8,
         within=planc.quantity("20s"),
@@ -205,7 +208,7 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
     await s.do(planc.heal())
 
     # > eventually within 40s min(nodes(network).status.far) >= 4
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.min_(planc.nodes_of(network)["status"]["far"]) >= 4,
         within=planc.quantity("40s"),

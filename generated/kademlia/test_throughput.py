@@ -76,6 +76,7 @@ async def test_among_peers_one_serves_twenty_concurrent_clients_at_100(
     )
 
     # > wait until min(nodes(network).status.known) >= 4 within 20s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(network)["status"]["known"]) >= 4,
         within=planc.quantity("20s"),

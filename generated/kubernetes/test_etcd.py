@@ -127,6 +127,7 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     )
 
     # > let term = max(nodes(store).status.raftTerm)
+    # facts: status
     term = await s.fetch(
         "term",
         planc.max_(planc.nodes_of(store)["status"]["raftTerm"]),
@@ -154,7 +155,7 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     )
 
     # > expect max(nodes(store).status.raftTerm) > term
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.max_(planc.nodes_of(store)["status"]["raftTerm"]) > term)
 
     # > expect history is linearizable

@@ -87,7 +87,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     await s.call(hypervisor.control, "create", "box", 16)
 
     # > expect host.status.box == "created"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(host, "host")["status"]["box"] == "created")
 
     # > call control.start("box")
@@ -134,7 +134,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     await s.call(hypervisor.control, "stop", "box")
 
     # > expect host.status.box == "stopped"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(host, "host")["status"]["box"] == "stopped")
 
     # > expect call control.resume("box") fails
@@ -235,7 +235,7 @@ async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
     )
 
     # > expect host.status.box == "running"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(host, "host")["status"]["box"] == "running")
 
 

@@ -90,7 +90,7 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     )
 
     # > expect n1.status == {}
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(hosts, "n1")["status"] == {})
 
     # > call control.start("box") on n2
@@ -185,7 +185,7 @@ async def test_a_migration_causes_little_guest_downtime(
     await s.expect(stood_still < 5)
 
     # > expect n1.status == {}
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(hosts, "n1")["status"] == {})
 
 

@@ -54,7 +54,7 @@ life = planc.machine(
 async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None:
 
     # > expect host.box.status.state == "created"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(host, "box")["status"]["state"] == "created")
 
     # > call control.start("box")
@@ -62,7 +62,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     await s.call(vm.control, "start", "box")
 
     # > eventually within 2s host.box.status.state == "running"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(host, "box")["status"]["state"] == "running",
         within=planc.quantity("2s"),
@@ -73,7 +73,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     await s.call(vm.control, "pause", "box")
 
     # > eventually within 2s host.box.status.state == "paused"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(host, "box")["status"]["state"] == "paused",
         within=planc.quantity("2s"),
@@ -84,7 +84,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     await s.call(vm.control, "resume", "box")
 
     # > eventually within 2s host.box.status.state == "running"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(host, "box")["status"]["state"] == "running",
         within=planc.quantity("2s"),
@@ -95,7 +95,7 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     await s.call(vm.control, "stop", "box")
 
     # > eventually within 2s host.box.status.state == "stopped"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(host, "box")["status"]["state"] == "stopped",
         within=planc.quantity("2s"),

@@ -71,7 +71,7 @@ async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
         )
 
     # > expect n2.status.role == "primary"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(mariadb_nodes, "n2")["status"]["role"] == "primary")
 
     # > expect no acknowledged write is lost

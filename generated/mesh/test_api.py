@@ -173,7 +173,7 @@ async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
     )
 
     # > expect gate.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(mesh, "gate")["status"]["open"] == 0)
 
 
@@ -199,7 +199,7 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
         )
 
     # > eventually within 5s gate.status.done == 5
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate")["status"]["done"] == 5,
         within=planc.quantity("5s"),

@@ -89,7 +89,7 @@ async def test_tasks_of_a_hundred_kilobytes_arrive_intact(s: planc.Scenario) -> 
         pass
 
     # > eventually within 20s gate1.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate1")["status"]["open"] == 0,
         within=planc.quantity("20s"),
@@ -120,7 +120,7 @@ async def test_tasks_of_fifty_concurrent_clients_complete_and_get_unique(
         pass
 
     # > eventually within 30s gate1.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate1")["status"]["open"] == 0,
         within=planc.quantity("30s"),
@@ -168,7 +168,7 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
         pass
 
     # > expect gate1.status.open >= 40 and gate1.status.open <= 45
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(
         planc.both(
             planc.node(mesh, "gate1")["status"]["open"] >= 40,
@@ -189,7 +189,7 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     )
 
     # > eventually within 20s gate1.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate1")["status"]["open"] == 0,
         within=planc.quantity("20s"),
@@ -229,14 +229,14 @@ async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
         pass
 
     # > eventually within 5s gate1.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate1")["status"]["open"] == 0,
         within=planc.quantity("5s"),
     )
 
     # > expect gate1.status.done >= 80 and gate1.status.done <= 124
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(
         planc.both(
             planc.node(mesh, "gate1")["status"]["done"] >= 80,
@@ -292,7 +292,7 @@ async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
         )
 
     # > eventually within 20s gate1.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate1")["status"]["open"] == 0,
         within=planc.quantity("20s"),

@@ -86,7 +86,7 @@ async def test_killing_agents_loses_no_task(s: planc.Scenario) -> None:
         )
 
     # > eventually within 15s gate.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate")["status"]["open"] == 0,
         within=planc.quantity("15s"),
@@ -136,7 +136,7 @@ async def test_a_task_that_was_delivered_to_two_agents_has_one_result(
         )
 
     # > eventually within 15s gate.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate")["status"]["open"] == 0,
         within=planc.quantity("15s"),
@@ -183,7 +183,7 @@ async def test_tasks_wait_for_hours_until_an_agent_processes_them(
     await s.do(planc.start(planc.node(mesh, "a1")))
 
     # > eventually within 15s gate.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate")["status"]["open"] == 0,
         within=planc.quantity("15s"),
@@ -237,7 +237,7 @@ async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
         )
 
     # > eventually within 20s gate.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate")["status"]["open"] == 0,
         within=planc.quantity("20s"),
@@ -294,7 +294,7 @@ async def test_a_command_that_times_out_on_a_slow_redis_is_not_executed(
         )
 
     # > eventually within 20s gate.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate")["status"]["open"] == 0,
         within=planc.quantity("20s"),

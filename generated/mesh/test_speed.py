@@ -126,7 +126,7 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     await s.expect(planc.error_rate() < planc.quantity("1%"))
 
     # > eventually within 5s gate.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate")["status"]["open"] == 0,
         within=planc.quantity("5s"),
@@ -161,7 +161,7 @@ async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
         pass
 
     # > expect gate.status.open < 50
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(mesh, "gate")["status"]["open"] < 50)
 
     # > expect throughput >= 48/s
@@ -187,7 +187,7 @@ async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
 async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
 
     # > run letters until gate.status.done > 200 within 30s
-    # facts: workload=letters
+    # facts: status, workload=letters
     async with s.run(
         letters,
         until=planc.node(mesh, "gate")["status"]["done"] > 200,
@@ -199,7 +199,7 @@ async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
     s.mark("warm")
 
     # > run letters until gate.status.done > 800 within 60s
-    # facts: workload=letters
+    # facts: status, workload=letters
     async with s.run(
         letters,
         until=planc.node(mesh, "gate")["status"]["done"] > 800,

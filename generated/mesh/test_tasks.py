@@ -72,7 +72,7 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
     await s.do(planc.start(planc.node(late, "a")))
 
     # > eventually within 5s gate.status == { open: 0, done: 1, dead: 0 }
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(late, "gate")["status"] == {"open": 0, "done": 1, "dead": 0},
         within=planc.quantity("5s"),
@@ -112,7 +112,7 @@ async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
         pass
 
     # > eventually within 10s gate.status.open == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate")["status"]["open"] == 0,
         within=planc.quantity("10s"),
@@ -123,7 +123,7 @@ async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
     await s.expect(planc.history().is_("exactly-once"))
 
     # > eventually within 2s call desk.agents() has value.a1 + value.a2 + value.a3 == gate.status.done
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
@@ -168,7 +168,7 @@ async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
     await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "hello"})
 
     # > eventually within 10s gate.status == { open: 0, done: 1, dead: 1 }
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(mesh, "gate")["status"] == {"open": 0, "done": 1, "dead": 1},
         within=planc.quantity("10s"),
@@ -228,7 +228,7 @@ async def test_an_agent_finishes_its_current_task_on_graceful_shutdown(
     )
 
     # > expect gate.status == { open: 0, done: 3, dead: 0 }
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(
         planc.node(mesh, "gate")["status"] == {"open": 0, "done": 3, "dead": 0},
     )

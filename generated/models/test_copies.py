@@ -79,7 +79,7 @@ async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
     )
 
     # > expect head.status.sent < 2.2 * len(poem)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(farm, "head")["status"]["sent"] < 2.2 * planc.len_(poem))
 
 
@@ -204,6 +204,7 @@ async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(
     await s.do(planc.crash(planc.node(farm, "w4"), seconds=planc.for_good()))
 
     # > wait until head.status.alive == 3 within 5s
+    # facts: status
     await s.wait_until(
         planc.node(farm, "head")["status"]["alive"] == 3,
         within=planc.quantity("5s"),

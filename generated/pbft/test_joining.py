@@ -70,7 +70,7 @@ async def test_a_replica_that_joins_late_rejects_forged_decisions(
     await s.do(planc.start(planc.node(ledger, "n4")))
 
     # > eventually within 5s n4.status.decided == n1.status.decided
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(
             ledger,
@@ -81,7 +81,7 @@ async def test_a_replica_that_joins_late_rejects_forged_decisions(
     )
 
     # > expect n4.status.data == n1.status.data
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(
         planc.node(
             ledger,
@@ -115,6 +115,7 @@ async def test_a_byzantine_late_joiner_cannot_replace_the_primary_or_get(
             # facts: fault=start
             planc.start(planc.node(ledger, "n4")),
             # > wait until n4.status.ok within 20s
+            # facts: status
             planc.do_wait_until(
                 planc.node(ledger, "n4")["status"]["ok"],
                 within=planc.quantity("20s"),
@@ -129,9 +130,9 @@ async def test_a_byzantine_late_joiner_cannot_replace_the_primary_or_get(
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect n1.status.term == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(ledger, "n1")["status"]["term"] == 0)
 
     # > expect n1.status.culprits == []
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(ledger, "n1")["status"]["culprits"] == [])

@@ -104,15 +104,15 @@ async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
         run.at(planc.quantity("7500ms"), planc.do_mark("end"))
 
     # > expect n2.status.culprits == ["n1"]
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(ledger, "n2")["status"]["culprits"] == ["n1"])
 
     # > expect n3.status.culprits == ["n1"]
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(ledger, "n3")["status"]["culprits"] == ["n1"])
 
     # > expect n4.status.culprits == ["n1"]
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(ledger, "n4")["status"]["culprits"] == ["n1"])
 
     # > expect leader(ledger).name != "n1"
@@ -274,6 +274,7 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
         run.at(
             0.0,
             # > wait until n1.status.decided == 1 within 3s
+            # facts: status
             planc.do_wait_until(
                 planc.node(ledger, "n1")["status"]["decided"] == 1,
                 within=planc.quantity("3s"),

@@ -179,6 +179,7 @@ async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) 
     await s.call(peers.letters, "send", sent, on=planc.node(friends, "n1"))
 
     # > wait until n2.status.waiting == 1 within 30s
+    # facts: status
     await s.wait_until(
         planc.node(friends, "n2")["status"]["waiting"] == 1,
         within=planc.quantity("30s"),

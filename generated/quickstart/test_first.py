@@ -156,5 +156,5 @@ async def test_nodes_elect_one_leader(s: planc.Scenario, size: planc.Expr) -> No
     await s.stays(planc.count(planc.leaders(sized)) == 1, seconds=planc.quantity("2s"))
 
     # > expect max(nodes(sized).status.term) < 5
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.max_(planc.nodes_of(sized)["status"]["term"]) < 5)

@@ -65,7 +65,7 @@ async def test_a_deposed_leader_steps_down(s: planc.Scenario) -> None:
     await s.do(planc.pause(old, seconds=planc.quantity("1s")))
 
     # > eventually within 3s old.status.role == "follower"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(old["status"]["role"] == "follower", within=planc.quantity("3s"))
 
 

@@ -59,6 +59,7 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
 ) -> None:
 
     # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
+    # facts: status
     await s.wait_until(
         planc.both(
             planc.node(store, "s1")["status"]["sentinels"] == 3,
@@ -75,7 +76,7 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
         run.at(planc.quantity("2s"), planc.crash(planc.node(store, "n1")))
 
         # > at 2s eventually within 1s s1.status.primary_state != "ok"
-        # facts: check, expectation
+        # facts: check, expectation, status
         run.at(
             planc.quantity("2s"),
             planc.do_eventually(
@@ -95,7 +96,7 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
         )
 
     # > eventually within 20s n1.status.role == "replica" and count(leaders(store)) == 1
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(store, "n1")["status"]["role"] == "replica",
@@ -105,7 +106,7 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
     )
 
     # > eventually within 5s all(followers(store).status.linked)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.all_(planc.followers(store)["status"]["linked"]),
         within=planc.quantity("5s"),
@@ -135,6 +136,7 @@ async def test_without_a_majority_of_sentinels_no_failover_happens(
 ) -> None:
 
     # > wait until s1.status.replicas == 2 within 10s
+    # facts: status
     await s.wait_until(
         planc.node(store, "s1")["status"]["replicas"] == 2,
         within=planc.quantity("10s"),
@@ -156,7 +158,7 @@ async def test_without_a_majority_of_sentinels_no_failover_happens(
     await s.do(planc.crash(planc.node(store, "n1")))
 
     # > eventually within 2s s1.status.primary_state != "ok"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(store, "s1")["status"]["primary_state"] != "ok",
         within=planc.quantity("2s"),

@@ -79,6 +79,7 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
 ) -> None:
 
     # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
+    # facts: status
     await s.wait_until(
         planc.both(
             planc.node(store, "s1")["status"]["sentinels"] == 3,
@@ -102,7 +103,7 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
         )
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(store).status.linked)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(store, "n1")["status"]["role"] == "replica",
@@ -154,6 +155,7 @@ async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
 ) -> None:
 
     # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
+    # facts: status
     await s.wait_until(
         planc.both(
             planc.node(careful, "s1")["status"]["sentinels"] == 3,
@@ -177,7 +179,7 @@ async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
         )
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(careful).status.linked)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(careful, "n1")["status"]["role"] == "replica",

@@ -78,6 +78,7 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
 ) -> None:
 
     # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
+    # facts: status
     await s.wait_until(
         planc.both(
             planc.node(store, "s1")["status"]["sentinels"] == 3,
@@ -97,7 +98,7 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
         )
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(store).status.linked)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(store, "n1")["status"]["role"] == "replica",
@@ -130,6 +131,7 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
 ) -> None:
 
     # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
+    # facts: status
     await s.wait_until(
         planc.both(
             planc.node(careful, "s1")["status"]["sentinels"] == 3,
@@ -144,6 +146,7 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
         pass
 
     # > wait until min(followers(careful).status.offset) == n1.status.offset within 5s
+    # facts: status
     await s.wait_until(
         planc.min_(
             planc.followers(careful)["status"]["offset"],
@@ -157,6 +160,7 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     await s.do(planc.pause(planc.node(careful, "n1")))
 
     # > wait until s1.status.primary != n1.ip within 20s
+    # facts: status
     await s.wait_until(
         planc.node(
             careful,
@@ -171,6 +175,7 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     await s.do(planc.resume(planc.node(careful, "n1")))
 
     # > wait until n1.status.replicas == 0 within 5s
+    # facts: status
     await s.wait_until(
         planc.node(careful, "n1")["status"]["replicas"] == 0,
         within=planc.quantity("5s"),
@@ -186,7 +191,7 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
         pass
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(careful).status.linked)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(careful, "n1")["status"]["role"] == "replica",

@@ -76,6 +76,7 @@ handed_over = planc.workload(
 async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -> None:
 
     # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
+    # facts: status
     await s.wait_until(
         planc.both(
             planc.node(store, "s1")["status"]["sentinels"] == 3,
@@ -99,7 +100,7 @@ async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -
         )
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(store).status.linked)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(store, "n1")["status"]["role"] == "replica",
@@ -149,6 +150,7 @@ async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -
 async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
 
     # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
+    # facts: status
     await s.wait_until(
         planc.both(
             planc.node(strict, "s1")["status"]["sentinels"] == 3,
@@ -172,7 +174,7 @@ async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
         )
 
     # > eventually within 10s n1.status.role == "replica" and count(leaders(strict)) == 1
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(strict, "n1")["status"]["role"] == "replica",
@@ -182,13 +184,13 @@ async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
     )
 
     # > expect s1.status.primary != n1.ip
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(
         planc.node(strict, "s1")["status"]["primary"] != planc.node(strict, "n1")["ip"],
     )
 
     # > eventually within 5s all(followers(strict).status.linked)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.all_(planc.followers(strict)["status"]["linked"]),
         within=planc.quantity("5s"),

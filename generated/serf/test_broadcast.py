@@ -41,6 +41,7 @@ town = planc.cluster(
 async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
         within=planc.quantity("40s"),
@@ -86,6 +87,7 @@ async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
 ) -> None:
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
         within=planc.quantity("40s"),
@@ -96,14 +98,14 @@ async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
     await s.do(planc.crash(planc.any_of(6, town)))
 
     # > eventually within 25s min(running(town).status.failed) == 6
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.min_(planc.running(town)["status"]["failed"]) == 6,
         within=planc.quantity("25s"),
     )
 
     # > expect min(running(town).status.alive) == 14
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.min_(planc.running(town)["status"]["alive"]) == 14)
 
     # > let teller = any 1 of running(town)

@@ -44,6 +44,7 @@ async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
 ) -> None:
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
         within=planc.quantity("40s"),
@@ -60,7 +61,7 @@ async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
         run.at(planc.quantity("10s"), planc.crash(planc.node(town, "n7")))
 
         # > at 10s eventually within 25s min(running(town).status.failed) == 1
-        # facts: check, expectation
+        # facts: check, expectation, status
         run.at(
             planc.quantity("10s"),
             planc.do_eventually(
@@ -91,6 +92,7 @@ async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
 async def test_under_loss_an_event_reaches_all_agents(s: planc.Scenario) -> None:
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
         within=planc.quantity("40s"),

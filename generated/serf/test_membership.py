@@ -49,14 +49,14 @@ async def test_all_agents_find_each_other(s: planc.Scenario, size: planc.Expr) -
     )
 
     # > eventually within 40s min(nodes(place).status.alive) == size
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.min_(planc.nodes_of(place)["status"]["alive"]) == size,
         within=planc.quantity("40s"),
     )
 
     # > stays for 3s min(nodes(place).status.alive) == size
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.stays(
         planc.min_(planc.nodes_of(place)["status"]["alive"]) == size,
         seconds=planc.quantity("3s"),
@@ -79,6 +79,7 @@ async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
 ) -> None:
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
         within=planc.quantity("40s"),
@@ -89,7 +90,7 @@ async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
     await s.do(planc.crash(planc.node(town, "n7")))
 
     # > eventually within 25s min(running(town).status.failed) == 1
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.min_(planc.running(town)["status"]["failed"]) == 1,
         within=planc.quantity("25s"),
@@ -117,6 +118,7 @@ async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
 async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> None:
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
         within=planc.quantity("40s"),
@@ -127,6 +129,7 @@ async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> No
     await s.do(planc.crash(planc.node(town, "n7")))
 
     # > wait until min(running(town).status.failed) == 1 within 40s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.running(town)["status"]["failed"]) == 1,
         within=planc.quantity("40s"),
@@ -137,12 +140,12 @@ async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> No
     await s.do(planc.start(planc.node(town, "n7")))
 
     # > eventually within 20s min(nodes(town).status.alive) == 20
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
         within=planc.quantity("20s"),
     )
 
     # > expect max(nodes(town).status.failed) == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.max_(planc.nodes_of(town)["status"]["failed"]) == 0)

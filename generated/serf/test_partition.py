@@ -44,6 +44,7 @@ async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
 ) -> None:
 
     # > wait until min(nodes(town).status.alive) == 20 within 40s
+    # facts: status
     await s.wait_until(
         planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
         within=planc.quantity("40s"),
@@ -54,14 +55,14 @@ async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
     await s.do(planc.partition(planc.zone("east", town), planc.zone("west", town)))
 
     # > eventually within 60s max(nodes(town).status.alive) == 10
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.max_(planc.nodes_of(town)["status"]["alive"]) == 10,
         within=planc.quantity("60s"),
     )
 
     # > stays for 2s min(nodes(town).status.alive) == 10
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.stays(
         planc.min_(planc.nodes_of(town)["status"]["alive"]) == 10,
         seconds=planc.quantity("2s"),
@@ -71,12 +72,12 @@ async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
     await s.do(planc.heal())
 
     # > eventually within 40s min(nodes(town).status.alive) == 20
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.min_(planc.nodes_of(town)["status"]["alive"]) == 20,
         within=planc.quantity("40s"),
     )
 
     # > expect max(nodes(town).status.failed) == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.max_(planc.nodes_of(town)["status"]["failed"]) == 0)

@@ -97,7 +97,7 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
         pass
 
     # > run traffic until gate.status.moves > 25 within 30s {
-    # facts: workload=traffic
+    # facts: status, workload=traffic
     async with s.run(
         traffic,
         until=planc.node(store, "gate")["status"]["moves"] > 25,
@@ -229,7 +229,7 @@ async def test_whenever_during_a_move_nothing_is_lost_or_orphaned(
         )
 
         # > eventually within 10s fast.status.blobs + slow.status.blobs + tape.status.blobs == gate.status.objects
-        # facts: check, expectation
+        # facts: check, expectation, status
         await s.eventually(
             planc.node(store, "fast")["status"]["blobs"] + planc.node(store, "slow")["status"]["blobs"] + planc.node(store, "tape")["status"]["blobs"] == planc.node(store, "gate")["status"]["objects"],
             within=planc.quantity("10s"),

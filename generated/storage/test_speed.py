@@ -115,5 +115,5 @@ async def test_throughput_exceeds_50_mb_a_second_and_10_mb_a_second_while(
     )
 
     # > expect max(nodes(store).status.amplification) < 1.5
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.max_(planc.nodes_of(store)["status"]["amplification"]) < 1.5)

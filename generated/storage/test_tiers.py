@@ -231,7 +231,7 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     )
 
     # > expect gate.status.moves == 4
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(store, "gate")["status"]["moves"] == 4)
 
 

@@ -258,7 +258,7 @@ async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     await s.do(planc.crash(planc.node(store, "n1")))
 
     # > eventually within 10s sum(running(store).status.copies) == 120
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.sum_(planc.running(store)["status"]["copies"]) == 120,
         within=planc.quantity("10s"),
@@ -269,7 +269,7 @@ async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     await s.do(planc.crash(planc.node(store, "n2")))
 
     # > eventually within 10s sum(running(store).status.copies) == 120
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.sum_(planc.running(store)["status"]["copies"]) == 120,
         within=planc.quantity("10s"),
@@ -326,7 +326,7 @@ async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
         pass
 
     # > expect sum(running(store).status.copies) == 120
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.sum_(planc.running(store)["status"]["copies"]) == 120)
 
     # > start late
@@ -334,7 +334,7 @@ async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
     await s.do(planc.start(planc.node(store, "late")))
 
     # > eventually within 10s late.status.copies >= 12 and sum(running(store).status.copies) == 120
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(store, "late")["status"]["copies"] >= 12,
@@ -375,7 +375,7 @@ async def test_flipped_bits_are_detected_and_repaired_from_another_node(
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > eventually within 10s sum(nodes(store).status.damaged) == 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.sum_(planc.nodes_of(store)["status"]["damaged"]) == 0,
         within=planc.quantity("10s"),

@@ -108,7 +108,7 @@ async def test_etcd_3_5_1_loses_an_acknowledged_write_in_a_power_loss(
     await s.do(planc.heal())
 
     # > eventually within 15s n1.status.leads
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(wheel, "n1")["status"]["leads"],
         within=planc.quantity("15s"),
@@ -154,7 +154,7 @@ async def test_control_etcd_3_4_23_acknowledges_only_synced_writes(
     await s.do(planc.heal())
 
     # > eventually within 15s n1.status.leads
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(debian, "n1")["status"]["leads"],
         within=planc.quantity("15s"),
@@ -200,7 +200,7 @@ async def test_control_etcd_3_5_21_acknowledges_only_synced_writes(
     await s.do(planc.heal())
 
     # > eventually within 15s n1.status.leads
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(fixed, "n1")["status"]["leads"],
         within=planc.quantity("15s"),

@@ -153,14 +153,14 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     )
 
     # > eventually within 20s same(nodes(wheel).status.applied)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.same(planc.nodes_of(wheel)["status"]["applied"]),
         within=planc.quantity("20s"),
     )
 
     # > expect victim.status.revision < leader(wheel).status.revision
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(
         victim["status"]["revision"] < planc.leader(wheel)["status"]["revision"],
     )
@@ -217,14 +217,14 @@ async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> N
     )
 
     # > eventually within 20s same(nodes(debian).status.applied)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.same(planc.nodes_of(debian)["status"]["applied"]),
         within=planc.quantity("20s"),
     )
 
     # > expect same(nodes(debian).status.revision)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.same(planc.nodes_of(debian)["status"]["revision"]))
 
 
@@ -279,12 +279,12 @@ async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> N
     )
 
     # > eventually within 20s same(nodes(fixed).status.applied)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.same(planc.nodes_of(fixed)["status"]["applied"]),
         within=planc.quantity("20s"),
     )
 
     # > expect same(nodes(fixed).status.revision)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.same(planc.nodes_of(fixed)["status"]["revision"]))

@@ -139,7 +139,7 @@ async def test_control_a_server_with_an_exception_handler_keeps_running(
         )
 
     # > eventually within 30s n1.status.elements == n2.status.elements
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.node(
             guarded,

@@ -61,7 +61,7 @@ async def test_a_partition_that_outlasts_the_node_timeout_loses(
         )
 
     # > eventually within 20s n1.status.role == "replica" and n1.status.linked
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(redis.shard_nodes, "n1")["status"]["role"] == "replica",
@@ -110,7 +110,7 @@ async def test_control_a_partition_that_ends_before_the_node_timeout_loses(
         )
 
     # > expect n1.status.role == "primary"
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.node(shard_nodes, "n1")["status"]["role"] == "primary")
 
     # > expect no acknowledged write is lost

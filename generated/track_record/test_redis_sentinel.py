@@ -66,6 +66,7 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
 ) -> None:
 
     # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
+    # facts: status
     await s.wait_until(
         planc.both(
             planc.node(store, "s1")["status"]["sentinels"] == 3,
@@ -85,7 +86,7 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
         )
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(store).status.linked)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(store, "n1")["status"]["role"] == "replica",
@@ -114,6 +115,7 @@ async def test_control_no_write_that_wait_confirmed_on_a_replica_is_lost(
 ) -> None:
 
     # > wait until s1.status.sentinels == 3 and s1.status.replicas == 2 within 10s
+    # facts: status
     await s.wait_until(
         planc.both(
             planc.node(store, "s1")["status"]["sentinels"] == 3,
@@ -133,7 +135,7 @@ async def test_control_no_write_that_wait_confirmed_on_a_replica_is_lost(
         )
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(store).status.linked)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.eventually(
         planc.both(
             planc.node(store, "n1")["status"]["role"] == "replica",

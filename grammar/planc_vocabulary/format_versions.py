@@ -18,8 +18,8 @@ releases can read all other lines.
 """
 RUN_RECORD = 1
 """record.jsonl."""
-EVENTS = 2
-"""events.jsonl."""
+EVENTS = 3
+"""events.jsonl. Since version 3, a status may be a difference from the previous one."""
 SUMMARY = 2
 """summary.json of a scenario. Since 2 expectations have a `power` and faults an `effect`."""
 RUN = 1

@@ -175,6 +175,12 @@ def _features(part: m.Part) -> Iterator[Feature]:
             yield Feature.STEP_LATENCY
         case m.Member() if part.field == LATENCY_FIELD:
             yield Feature.STEP_LATENCY
+        case m.Member(field="status") if part.value.type in ("nodes", "cluster", "list", "any"):
+            yield Feature.STATUS
+        case m.Apply(function="status"):
+            yield Feature.STATUS
+        case m.Apply(function="changed"):
+            yield Feature.CHANGED
         case m.Apply() if part.function in AIMING:
             yield Feature.AIMED_LOAD
         case m.PythonCall():

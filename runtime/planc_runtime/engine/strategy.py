@@ -57,6 +57,8 @@ class Strategy:
     """A file that each run continues. What a discarded run has added to it does not count."""
     keeps_commands_private: bool = False
     """True if test commands work on the nodes' files, and leave the user's results alone."""
+    stores_each_status: bool = False
+    """True if the events have every change of a status, even one that no line has read."""
 
     # The parts that the caller supplies. `engine/wiring` calls them with the run's components.
     interpreter: Callable[..., Any] | None = None

@@ -170,6 +170,12 @@ class Conditions:
         self, condition: Any, within: float, since: float, on_miss: OnMiss = None
     ) -> tuple[float | None, Sample]:
         """Wait until a condition holds. Return the elapsed seconds or None, and the last sample."""
+        with self.observations.watching(self.context.nodes_to_poll(condition, over_time=True)):
+            return await self._wait(condition, within, since, on_miss)
+
+    async def _wait(
+        self, condition: Any, within: float, since: float, on_miss: OnMiss
+    ) -> tuple[float | None, Sample]:
         clock = self.context.now
         began, context = clock(), self.context
         # The evidence of a miss needs another look, which must not send a request.
@@ -278,8 +284,8 @@ class Conditions:
         )
 
     async def sample_now(self, condition: Any) -> Sample:
-        """Poll every node and evaluate a condition, waiting briefly for unresponsive nodes."""
-        await self.observer.poll_all()
+        """Poll what a condition reads and evaluate it, waiting briefly for unresponsive nodes."""
+        await self.observer.poll_now(self.context.nodes_to_poll(condition))
         clock = self.context.now
         began = clock()
         if isinstance(condition, CallCondition):
@@ -385,14 +391,15 @@ class Conditions:
             else:
                 if last.unknowns:
                     # Only the duration of a poll shows whether a node is slow or refuses it.
-                    await self.observer.poll_all()
+                    await self.observer.poll_now(self.context.nodes_to_poll(condition))
                 last = await sample_condition(condition, self.context, self.observations, since)
             return _evidence_of(last, self.context.now() - began)
 
         try:
-            extension = await self.extender.extend(
-                since, within, attempt, POLL_INTERVAL, lambda: evidence(last)
-            )
+            with self.observations.watching(self.context.nodes_to_poll(condition, over_time=True)):
+                extension = await self.extender.extend(
+                    since, within, attempt, POLL_INTERVAL, lambda: evidence(last)
+                )
             return extension, last
         except asyncio.CancelledError:
             if cause := self.extender.overload.explain_delay(since):
@@ -613,7 +620,7 @@ class InvariantMonitor:
 
     async def watch(self, *, until_violated: bool = False) -> None:
         """Evaluate the condition until cancelled. The first violation is kept as the evidence."""
-        with self._looking_at_changes():
+        with self._looking_at_changes(), self._polling():
             while True:
                 await self.once()
                 if self.violation is not None and until_violated:
@@ -621,6 +628,10 @@ class InvariantMonitor:
                 if not until_violated:
                     await self.controls.invariant_observed(self, last=False)
                 await self.context.observed()
+
+    def _polling(self) -> contextlib.AbstractContextManager[None]:
+        nodes = self.context.nodes_to_poll(self.condition, over_time=True)
+        return self.observations.watching(nodes)
 
     @contextlib.contextmanager
     def _looking_at_changes(self) -> Iterator[None]:
@@ -812,10 +823,11 @@ class CallMonitor(InvariantMonitor):
         The last call is awaited. Dropping it would let a node pass that has stopped responding.
         """
         looks = Looks(seconds, self.context.now)
-        await self.once()
-        while self.violation is None and (pause := looks.pause()) is not None:
-            await asyncio.sleep(pause)
+        with self._polling():
             await self.once()
+            while self.violation is None and (pause := looks.pause()) is not None:
+                await asyncio.sleep(pause)
+                await self.once()
 
     async def sample(self) -> Sample:
         condition, wanted = self.condition, self.wanted

@@ -18,6 +18,8 @@ def trial_strategy(request: SessionRequest) -> Strategy:
         takes_shortcuts=False,
         overtime=LONGEST_OVERTIME,
         keeps_commands_private=True,
+        # A hunt tells a term from a counter by how often it changes.
+        stores_each_status=True,
     )
     if request.stop_at is not None:
         strategy = _stopping_at(request.stop_at, strategy)

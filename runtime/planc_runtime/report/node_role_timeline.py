@@ -12,6 +12,7 @@ from typing import Any
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.jsonl_reader import read_records
 from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.status_differences import with_whole_statuses
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.faults import FAULTS
 
@@ -125,7 +126,7 @@ def class_of(fault: FaultSummary) -> str:
 
 def read_events(folder: Path, summary: ScenarioSummary) -> ScenarioEvents:
     """Read `events.jsonl`. A missing or truncated file gives a partial result."""
-    events = list(read_records(folder / "events.jsonl", "t"))
+    events = list(with_whole_statuses(read_records(folder / "events.jsonl", "t")))
     times = [float(event["t"]) for event in events]
     ends = [fault.end or fault.start for fault in summary.faults]
     scenario_events = ScenarioEvents(max([summary.duration, *times, *ends], default=0.0))

@@ -9,6 +9,7 @@ from typing import Any
 
 from planc_formats.migrations import EVENT_LINES, upgrade
 from planc_vocabulary.format_versions import EVENTS, require_known
+lazy from planc_runtime.results.status_differences import with_whole_statuses
 
 FILE_NAME = "events.jsonl"
 _TAIL = 64 * 1024
@@ -81,13 +82,16 @@ def read_events(folder: Path) -> Iterator[Event]:
     """
     try:
         with (folder / FILE_NAME).open(encoding="utf-8") as lines:
-            yield from map(_parse, lines)
-    except OSError, ValueError, KeyError, TypeError:
+            yield from map(_parse, with_whole_statuses(map(json.loads, lines)))
+    except OSError, ValueError, KeyError, TypeError, AttributeError:
         return
 
 
 def last_event(folder: Path) -> Event | None:
-    """Return the last complete event of a scenario without reading its whole log."""
+    """Return the last complete event of a scenario without reading its whole log.
+
+    A status that is stored as a difference has no fields here.
+    """
     try:
         with (folder / FILE_NAME).open("rb") as file:
             file.seek(max(0, file.seek(0, os.SEEK_END) - _TAIL))
@@ -96,14 +100,13 @@ def last_event(folder: Path) -> Event | None:
         return None
     for line in reversed(lines):
         try:
-            return _parse(line)
+            return _parse(json.loads(line))
         except ValueError, KeyError, TypeError:
             continue
     return None
 
 
-def _parse(line: str) -> Event:
-    values = json.loads(line)
+def _parse(values: Any) -> Event:
     kind, t, get = values["kind"], float(values["t"]), values.get
     if "version" in values:
         require_known(FILE_NAME, values, EVENTS)

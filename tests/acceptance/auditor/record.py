@@ -2,9 +2,11 @@
 
 import json
 import re
+from copy import deepcopy
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, reduce
 from math import inf
+from operator import getitem
 from pathlib import Path
 
 from .plan_text import PlanText
@@ -150,7 +152,13 @@ class Record:
 
     @cached_property
     def events(self):
-        return self._lines("events.jsonl")
+        events, statuses = self._lines("events.jsonl"), {}
+        for event in events:
+            if event["kind"] == "status":
+                if "changed" in event:
+                    event["fields"] = _next_status(statuses[event["node"]], event)
+                statuses[event["node"]] = event["fields"]
+        return events
 
     @cached_property
     def faults(self):
@@ -185,3 +193,18 @@ class Record:
         return (
             [json.loads(line) for line in path.read_bytes().splitlines()] if path.exists() else []
         )
+
+
+def _next_status(previous, difference):
+    status = deepcopy(previous)
+    for *parents, name in difference.get("removed", ()):
+        del reduce(getitem, parents, status)[name]
+    pending = [(status, difference["changed"])]
+    while pending:
+        record, changed = pending.pop()
+        for name, value in changed.items():
+            if isinstance(record.get(name), dict):
+                pending.append((record[name], value))
+            else:
+                record[name] = value
+    return status

@@ -11,6 +11,7 @@ import pytest
 from tests.support import sandboxes
 
 from planc_runtime.backends.local.setups import view_changes
+from planc_runtime.results.status_differences import with_whole_statuses
 from support import launch, stores
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
@@ -136,7 +137,8 @@ def test_a_run_migrates_once_and_every_scenario_finds_the_result(folder, user):
     [log] = root.glob("reports/**/one/scenarios/*/events.jsonl")
     events = [json.loads(line) for line in log.read_text().splitlines()]
     assert [event["state"] for event in events if event["kind"] == "node"] == ["running"] * 4
-    assert all(event["fields"] for event in events if event["kind"] == "status")
+    statuses = (event for event in with_whole_statuses(events) if event["kind"] == "status")
+    assert all(event["fields"] for event in statuses)
     assert (root / "changed").read_text() == "old\n"
     assert (root / "removed").exists()
     assert not (root / "made").exists()

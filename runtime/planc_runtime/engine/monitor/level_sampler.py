@@ -77,7 +77,7 @@ class LevelSampler:
 
     async def read(self, value: Any) -> LevelSample:
         """Take one sample. Raises StepFailed unless the value is a number."""
-        await self.observer.poll_all()
+        await self.observer.poll_now(self.context.nodes_to_poll(value))
         scope, text, flaw = self.context.scope(), describe(value), ""
         try:
             found = await evaluate(value, scope)

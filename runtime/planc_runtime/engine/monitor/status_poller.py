@@ -1,14 +1,15 @@
-"""Poller that reads the status and role of every running node at a fixed period.
+"""Poller that observes every running node at a fixed period, and reads its status if that is due.
 
 It stores the latest status on the node, updates the `Observations`, and wakes the tasks that are
-waiting for a condition. A line that reads a status has the next poll brought forward.
+waiting for a condition. A status is read in every period while something depends on it, and
+otherwise once a second. A line that reads a status has the next poll brought forward.
 """
 
 import asyncio
 import contextlib
 import math
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -24,10 +25,15 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.statements.status_reads import StatusRead
 from planc_runtime.plan.values.evaluation_errors import Missing
+from planc_runtime.plan.values.nodeset import NodeView
+from planc_vocabulary.scenario_facts import Facts, Feature
+lazy from planc_runtime.engine.monitor.status_log import StatusLog
 
 SIMULATED_PERIOD = 0.05
 """Seconds between two polls of a node, in virtual time on `sim` and in real time elsewhere."""
 REAL_PERIOD = 0.1
+IDLE_PERIOD = 1.0
+"""Seconds between two polls of a status on which nothing depends."""
 FIRST_STATUS_TIMEOUT = 5.0
 """Seconds to wait for the first status of a node that has just started."""
 SILENCE_GRACE = 2.0
@@ -79,6 +85,8 @@ class Observer:
         self._rounds: dict[ClusterNode, asyncio.Lock] = {}
         self._polls: defaultdict[ClusterNode, _Polls] = defaultdict(_Polls)
         self._closed = False
+        self._follows_all = _needs_earlier_statuses(self.recorder.config.declaration.facts)
+        self._log: StatusLog | None = None
 
     def watch(self, node: ClusterNode) -> None:
         """Start polling a node, unless it is already being polled."""
@@ -98,6 +106,8 @@ class Observer:
             task.cancel()
         await asyncio.gather(*self._tasks.values(), return_exceptions=True)
         await self.status_probe.close()
+        if self._log is not None:
+            self._log.store_all()
         for node in self._tasks:
             self.log_timestamps.record_size(node)
             node.forget()
@@ -115,9 +125,9 @@ class Observer:
                 while any(node.running and not node.known for node in with_status):
                     await self.observations.polled.wait()
 
-    async def poll_all(self) -> None:
-        """Poll every running node now, so that an expectation sees the current state."""
-        running = [node for node in self._tasks if node.running]
+    async def poll_now(self, nodes: Collection[NodeView]) -> None:
+        """Poll some nodes, so that a check sees their current state. Without any, no task runs."""
+        running = [node for node in self._tasks if node in nodes and node.running]
         await asyncio.gather(*(self.poll(node) for node in running))
 
     async def refresh(self, reads: Iterable[StatusRead], since: float) -> None:
@@ -161,6 +171,7 @@ class Observer:
         incarnation, polls = node.starts, self._polls[node]
         number = polls.begun = polls.begun + 1
         began = polls.begun_at = self.world.now()
+        node.is_status_read = False
         try:
             status, error = await self.status_probe.read_status(node), None
         except (ProbeFailed, Missing, OSError) as failure:
@@ -176,8 +187,8 @@ class Observer:
     def _forget(self, node: ClusterNode, error: str) -> None:
         known = node.known
         node.forget(error)
-        if known:
-            self.recorder.emit("status", node=node.display_name, role=None, fields=None)
+        if known and self._log is not None:
+            self._log.lost(node)
             self.observations.polled.notify_all()
 
     async def _watch(self, node: ClusterNode) -> None:
@@ -185,8 +196,10 @@ class Observer:
         while not self._closed:
             began = clock()
             async with self._rounds[node]:
-                if node.running:
+                if node.running and node.service.status is not None and self._is_due(node):
                     await self.poll(node)
+                if self._log is not None:
+                    self._log.store_if_due(node)
                 self.log_timestamps.record_size(node)
                 self.exits.check(node)
                 self.observations.note(node)
@@ -197,6 +210,18 @@ class Observer:
             if polls.wanted <= polls.begun or not self._is_polled(node):
                 await polls.wait_for_next(max(self._period - elapsed % self._period, 0.001))
 
+    def _is_due(self, node: ClusterNode) -> bool:
+        """Return whether a node's status is to be read in this period.
+
+        Routing, faults and the checks of recovery use roles, whatever the plan's lines read.
+        """
+        if self._follows_all or node.service.roles or not node.known:
+            return True
+        polls = self._polls[node]
+        is_read = node.is_status_read or self.observations.watchers[node] > 0
+        is_old = self.world.now() - polls.begun_at >= IDLE_PERIOD
+        return is_read or is_old or polls.wanted > polls.begun
+
     def _update(self, node: ClusterNode, status: Any) -> None:
         role, unclear = self.status_probe.role_of(node, status)
         if (
@@ -206,16 +231,28 @@ class Observer:
         ):
             # No leader has been recognized yet, so this node could be one.
             role = None
+        was_known = node.known
         changed = node.learn(status, role)
         self.observations.answered(node, unclear)
         if changed:
             node.record_changes(self.world.now())
-            self.recorder.emit("status", node=node.display_name, role=node.role, fields=status)
+            self._log = self._log or StatusLog(self.recorder, self.world.now)
+            self._log.changed(node, status, was_known=was_known)
             self.recorder.remark(*_substitutes(node, status))
             self.observations.polled.notify_all()
         self.observations.record_role(node)
         if changed:
             self.observations.changed(by_poll=True)
+
+
+def _needs_earlier_statuses(facts: Facts) -> bool:
+    """Return whether a line of a scenario may use a status that it cannot ask for in time.
+
+    A fault on a timeline does not wait for a poll, and an `eventually` asks what held before the
+    fault. `changed` compares with the time before its line, and Python can read any node.
+    """
+    reads_around_faults = bool(facts.faults) and Feature.STATUS in facts.features
+    return reads_around_faults or not facts.features.isdisjoint((Feature.CHANGED, Feature.PYTHON))
 
 
 def _substitutes(node: ClusterNode, status: Any) -> Iterator[str]:

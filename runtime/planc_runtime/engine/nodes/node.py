@@ -196,6 +196,10 @@ class ClusterNode:
         """The reason why the last status probe failed."""
         self.has_reported = False
         """True if it has ever reported a status."""
+        self.is_status_read = False
+        """True if something has read its status since the latest poll began."""
+        self.store_status: Callable[[], None] | None = None
+        """Writes its status to the event log, if that does not have it yet."""
         self.changes: dict[str, float] = {}
         """See `NodeView`."""
         self._reported: dict[str, Any] = {}
@@ -297,6 +301,9 @@ class ClusterNode:
             if not self.starts or self.completed or self.service.status is None:
                 raise Missing(message)
             raise NodeDown(message, nodes=(self.display_name,))
+        self.is_status_read = True
+        if self.store_status is not None:
+            self.store_status()
         return self._status
 
     def field(self, name: str) -> Any:
@@ -345,7 +352,7 @@ class ClusterNode:
             ServiceSnapshot(self.service.name, self.service.folder),
             self.launch,
             self.known,
-            self._status if self.known else None,
+            self.status if self.known else None,
             self.version,
             self.restarts.total,
             self.external,

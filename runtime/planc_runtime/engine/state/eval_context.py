@@ -16,7 +16,8 @@ from planc_runtime.plan.declarations.entities import Workload
 from planc_runtime.plan.expressions.expr import AsyncExpr, Expr, subexpressions
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.statements.expectations import COLLECTORS, WORKLOADS
-from planc_runtime.plan.statements.status_reads import StatusRead, parts_of, status_reads
+from planc_runtime.plan.statements.status_reads import StatusRead, all_parts, parts_of, status_reads
+from planc_runtime.plan.statements.variables import Variable
 from planc_runtime.plan.values.nodeset import NodeView
 from planc_runtime.plan.values.scope import ORIGIN, LazyRandom, Scope
 
@@ -28,6 +29,8 @@ _FETCHED: ContextVar[tuple[Sequence[Expr], Mapping[int, Any]]] = ContextVar(
 """The readings of the current task's last `fetch`, after the expressions whose ids they use."""
 _EARLIER_EXECUTIONS = ContextVar("planc_earlier_executions", default=0)
 _LINE: ContextVar[Hashable] = ContextVar("planc_line", default=None)
+_OF_ANY_STATUS = frozenset({"python", "failed_over", "leader_changes", "majority_serves"})
+"""The functions that read statuses or roles by themselves."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,6 +97,19 @@ class EvalContext:
         if self.poll is not None:
             reads = status_reads(things, self.scope())
             await self.poll(reads if patient else (StatusRead(e.node, False) for e in reads), since)
+
+    def nodes_to_poll(self, condition: Any, *, over_time: bool = False) -> set[NodeView]:
+        """Return the nodes whose status a condition may use, directly or through a function.
+
+        A condition that is watched `over_time` may find other nodes in a variable after a `set`.
+        """
+        nodes = {each.node for each in status_reads(condition, self.scope())}
+        may_move = over_time and bool(nodes)
+        for part in all_parts(condition):
+            uses_any = isinstance(part, AsyncExpr) and part.query[0] in _OF_ANY_STATUS
+            if uses_any or (may_move and isinstance(part, Variable)):
+                return set(self.view.nodes())
+        return nodes
 
     async def fetch(self, *things: Any) -> None:
         """Read the metrics and call the Python functions in the operands of a statement.

@@ -7,7 +7,8 @@ such a node has no role. Any other time without a status is unknown.
 import contextlib
 import json
 import math
-from collections.abc import Callable, Sequence
+from collections import Counter
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
@@ -114,8 +115,19 @@ class Observations:
         """When each of these nodes was first seen to lead, and then in another role."""
         self.polled = Notifier()
         """Notifies after every poll of a node."""
+        self.watchers: Counter[NodeView] = Counter()
+        """For each node, the number of lines that follow its status now."""
         self.on_change: list[Callable[[bool], None]] = []
         """The functions that `changed` calls. They must not wait or change the nodes."""
+
+    @contextlib.contextmanager
+    def watching(self, nodes: Collection[NodeView]) -> Iterator[None]:
+        """Have the status of some nodes polled in every period while the block runs."""
+        self.watchers.update(nodes)
+        try:
+            yield
+        finally:
+            self.watchers.subtract(nodes)
 
     # --- updates from the observer and the nodes
 

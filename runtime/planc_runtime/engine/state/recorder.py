@@ -65,6 +65,8 @@ class Recorder:
         """Ends the scenario's body early. It is set while the body runs."""
         self.on_failure: Callable[[str], None] | None = None
         """Gets the line of a check as soon as it fails, unless that failure is expected."""
+        self.before_turn: Callable[[], None] | None = None
+        """Writes the events that must precede the start or the end of a node or a fault."""
         self.has_ended_early = False
         """Whether a violation has ended the body, because no other result is of interest."""
         self.has_deferred_exit = False
@@ -143,6 +145,8 @@ class Recorder:
             self.has_looked_since_fault = kind == "expectation"
         if self.quiet and kind in ("step", "expectation"):
             return
+        if self.before_turn is not None and kind in ("fault", "node", "restarting"):
+            self.before_turn()
         if self.is_recording:
             self._events.add(kind, **fields)
         if kind == "step":

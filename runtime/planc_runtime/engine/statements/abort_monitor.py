@@ -100,9 +100,11 @@ class AbortMonitor:
     async def _keep_watching(self, watch: _Watch) -> None:
         is_periodic = watch.is_measure or isinstance(watch.condition, CallCondition)
         try:
-            while self._error is None:
-                await (asyncio.sleep(INTERVAL) if is_periodic else self.context.observed())
-                await self._check(watch)
+            nodes = self.context.nodes_to_poll(watch.condition, over_time=True)
+            with self.conditions.observations.watching(nodes):
+                while self._error is None:
+                    await (asyncio.sleep(INTERVAL) if is_periodic else self.context.observed())
+                    await self._check(watch)
         except Exception as error:
             # The scenario must not continue without its protection.
             self.abort(error)

@@ -29,7 +29,7 @@ from planc_runtime.plan.declarations.requests import Python
 from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.expressions.expr import Probe
 from planc_runtime.plan.statements.actions import Step
-from planc_runtime.plan.statements.status_reads import named_nodes, parts_of, status_reads
+from planc_runtime.plan.statements.status_reads import all_parts, named_nodes, status_reads
 from planc_runtime.plan.values.nodeset import NodeView
 from planc_runtime.results.progress_messages import Phase
 lazy from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
@@ -161,7 +161,7 @@ class StartingNodes:
     def _uses(self, line: Any) -> Iterator[_Use]:
         for read in status_reads(line, self.waiter.context.scope()):
             yield _Use([self._node(read.node)], read.is_required)
-        for part in _all_parts(line):
+        for part in all_parts(line):
             match part:
                 case Step(kind="call", arguments=(client, *_), options={"on": None}):
                     yield _Use(self.default_cluster.nodes_for(client), needs_one=True)
@@ -187,15 +187,9 @@ class StartingNodes:
         return list(self.waiter.topology.nodes())
 
 
-def _all_parts(thing: Any) -> Iterator[Any]:
-    yield thing
-    for part in parts_of(thing):
-        yield from _all_parts(part)
-
-
 def _tests_the_start(line: Any) -> bool:
     """Return whether a line expects a call to fail, or asks whether a node is ready."""
-    for part in _all_parts(line):
+    for part in all_parts(line):
         match part:
             case CallCondition(expects_failure=True) | Probe(what="ready"):
                 return True

@@ -53,7 +53,10 @@ _FEATURES = dict.fromkeys((*_EXPECTATIONS, ".explore", ".play"), Feature.EXPECTA
     "watched": Feature.WATCHED_MEASURE,
     "on_port": Feature.ON_PORT,
     "at_step": Feature.AT_STEP,
+    "status_of": Feature.STATUS,
+    "changed": Feature.CHANGED,
 }
+_FIELDS = {LATENCY_FIELD: Feature.STEP_LATENCY, "status": Feature.STATUS}
 
 
 def facts_of(body: Callable[..., Any]) -> Facts:
@@ -66,8 +69,7 @@ def facts_of(body: Callable[..., Any]) -> Facts:
         features |= {Feature.EXPECTATION, Feature.OVERLAPS}
     if _has_check(terms) or any(map(_has_flow_check, workloads)):
         features.add(Feature.CHECK)
-    if any(map(_is_step_latency, terms)):
-        features.add(Feature.STEP_LATENCY)
+    features |= {_FIELDS[name] for name in _FIELDS.keys() & map(_field_of, terms)}
     return Facts(
         frozenset(features),
         properties=_first_arguments(terms, ".is_", ".is_not"),
@@ -133,9 +135,10 @@ def _measure(term: Term) -> str:
     return _MEASURES.get(_callee(term), "")
 
 
-def _is_step_latency(term: Term) -> bool:
-    keys = [each.value for each in term.parts[1:] if isinstance(each.value, str)]
-    return term.form is Form.OTHER and len(term.parts) == 2 and keys == [LATENCY_FIELD]
+def _field_of(term: Term) -> str:
+    """Return the name of the field that a term reads, or ""."""
+    key = term.parts[1].value if term.form is Form.OTHER and len(term.parts) == 2 else None
+    return key if isinstance(key, str) else ""
 
 
 def _has_check(terms: Sequence[Term]) -> bool:

@@ -13,10 +13,10 @@ from planc_runtime.plan.declarations.entities import Cluster
 from planc_runtime.plan.declarations.requests import Python
 from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.expressions.compound_expr import Call
-from planc_runtime.plan.expressions.comprehensions import Comprehension
+from planc_runtime.plan.expressions.comprehensions import Comprehension, Item
 from planc_runtime.plan.expressions.expr import Expr, Field, NamedValue, Var, subexpressions
 from planc_runtime.plan.expressions.node_targets import ChangedNodes, InRole, NamedNode, OneNode
-from planc_runtime.plan.functions.builtin_functions import CountBy
+from planc_runtime.plan.functions.builtin_functions import CountBy, StatusOf
 from planc_runtime.plan.statements.actions import Fault, Heal, Step
 from planc_runtime.plan.statements.expectations import RunExpectation
 from planc_runtime.plan.values.evaluation_errors import Missing
@@ -37,12 +37,15 @@ def status_reads(thing: Any, scope: Scope) -> Iterator[StatusRead]:
             return  # It waits for the poll that shows a change, which must not come before it.
         case InRole() | CountBy() | ChangedNodes() | Python():
             yield from (StatusRead(node, False) for node in named_nodes(thing, scope))
+            yield from _unnamed_reads(thing, scope)
         case Expr() if _reads_status(thing):
             is_required = not _has(InRole, thing)
             yield from (StatusRead(node, is_required) for node in named_nodes(thing, scope))
+            yield from _unnamed_reads(thing, scope)
         case Comprehension() if any(map(_reads_status, subexpressions(thing))):
             # An item may be any node that the loops name.
             yield from (StatusRead(node, False) for node in named_nodes(thing, scope))
+            yield from _unnamed_reads(thing, scope)
             yield from status_reads(tuple(thing.parts()), scope)
         case NamedValue():
             # Its data may be large, and holds no expressions.
@@ -52,15 +55,45 @@ def status_reads(thing: Any, scope: Scope) -> Iterator[StatusRead]:
                 yield from status_reads(part, scope)
 
 
+def _unnamed_reads(expr: Expr, scope: Scope) -> Iterator[StatusRead]:
+    """Yield every node if an expression gets its nodes from a string, which may be computed."""
+    if any(_takes_names(each, scope) for each in subexpressions(expr)):
+        yield from (StatusRead(node, False) for node in scope.system().nodes())
+
+
+def _takes_names(expr: Expr, scope: Scope) -> bool:
+    match expr:
+        case NamedNode(name=name):
+            return isinstance(name, Expr)
+        case (
+            StatusOf(owner=given)
+            | InRole(cluster=given)
+            | CountBy(cluster=given)
+            | ChangedNodes(target=given)
+            | Call(name="role", arguments=(given, *_))
+        ):
+            return not _has(Item, given) and not any(True for _ in named_nodes(given, scope))
+    return False
+
+
 def _reads_status(expr: Expr) -> bool:
     match expr:
-        case Field(key=str("status" | "role")) | Call(name="role"):
+        case Field(key=str("status" | "role") | NamedValue(known=str("status" | "role"))):
+            return True
+        case Call(name="role"):
             return True
     return False
 
 
 def _has(kind: type[Expr], thing: Any) -> bool:
-    return isinstance(thing, kind) or any(_has(kind, part) for part in parts_of(thing))
+    return any(isinstance(part, kind) for part in all_parts(thing))
+
+
+def all_parts(thing: Any) -> Iterator[Any]:
+    """Yield an expression, a step or a fault, and all that it consists of."""
+    yield thing
+    for part in parts_of(thing):
+        yield from all_parts(part)
 
 
 def named_nodes(thing: Any, scope: Scope) -> Iterator[NodeView]:

@@ -304,7 +304,7 @@ async def test_role_on_gets_with(
     y = await s.python("steps:do")
 
     # > expect reply.status == status
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(reply["status"] == status)
 
     # > expect x.exit == 0 and y.ok
@@ -432,7 +432,7 @@ async def test_statements(s: planc.Scenario) -> None:
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
         # > never n1.status.term < 0
-        # facts: check, expectation
+        # facts: check, expectation, status
         run.never(planc.node(store, "n1")["status"]["term"] < 0)
 
         # > repeat every 5s { restart each of store every 2s }
@@ -450,7 +450,7 @@ async def test_statements(s: planc.Scenario) -> None:
         pass
 
     # > run registers until leader(store).status.term > 1 within 30s at 50/s {
-    # facts: workload=registers
+    # facts: status, workload=registers
     async with s.run(
         registers,
         until=planc.leader(store)["status"]["term"] > 1,
@@ -571,14 +571,14 @@ async def test_statements(s: planc.Scenario) -> None:
     )
 
     # > stays for 2s same(nodes(store).status.term)
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.stays(
         planc.same(planc.nodes_of(store)["status"]["term"]),
         seconds=planc.quantity("2s"),
     )
 
     # > always n2.status.term >= 0
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.always(planc.node(store, "n2")["status"]["term"] >= 0)
 
     # > never log(n1) contains "panic"
@@ -848,7 +848,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     list_ = s.let("list", planc.items([1, 2, reply]))
 
     # > expect reply.status in [1, 2] after heal
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.is_in(reply["status"], [1, 2]), window=planc.after_heal())
 
     # > expect reply.text contains "a" during faults
@@ -868,7 +868,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     await s.expect(planc.infix(3, "<", planc.len_(list_)))
 
     # > expect [1, reply.status] == list
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(planc.items([1, reply["status"]]) == list_)
 
     # > expect reply.json.total - reply.json.used * 2 >= (reply.json.a + 1) / 2
@@ -1380,7 +1380,7 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     await s.expect(planc.contains(planc.node_field(extras, "url"), "http"))
 
     # > expect first(nodes(extras)).name == "p" and last(nodes(extras)).status.ok
-    # facts: check, expectation
+    # facts: check, expectation, status
     await s.expect(
         planc.both(
             planc.first(planc.nodes_of(extras))["name"] == "p",
