@@ -540,11 +540,11 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
 
     # > expect elsewhere == before
     # facts: check, expectation
-    await s.expect(elsewhere == before)
+    await s.expect(planc.infix(elsewhere, "==", before))
 
     # > expect after == before
     # facts: check, expectation
-    await s.expect(after == before)
+    await s.expect(planc.infix(after, "==", before))
 
 
 # > scenario "a flipped bit in the log is detected" {

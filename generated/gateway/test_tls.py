@@ -136,7 +136,7 @@ async def test_the_certificate_changes_under_load_and_no_request_fails(
 
     # > expect after != before
     # facts: check, expectation
-    await s.expect(after != before)
+    await s.expect(planc.infix(after, "!=", before))
 
     # > expect error rate == 0%
     # facts: expectation, measure=error rate

@@ -168,7 +168,7 @@ async def test_a_client_paused_past_the_end_of_its_lease_cannot_write(
 
     # > expect ben > ann
     # facts: check, expectation
-    await s.expect(ben > ann)
+    await s.expect(planc.infix(ben, ">", ann))
 
     # > expect late.outcome == "fail"
     # facts: check, expectation

@@ -122,8 +122,8 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     # facts: check, expectation
     await s.expect(
         planc.both(
-            share["n1"] > planc.quantity("7%"),
-            share["n1"] < planc.quantity("11%"),
+            share["n1"] > planc.written("7%"),
+            share["n1"] < planc.written("11%"),
         ),
     )
 
@@ -131,8 +131,8 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     # facts: check, expectation
     await s.expect(
         planc.both(
-            share["n2"] > planc.quantity("43%"),
-            share["n3"] > planc.quantity("43%"),
+            share["n2"] > planc.written("43%"),
+            share["n3"] > planc.written("43%"),
         ),
     )
 
@@ -174,7 +174,7 @@ async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
 
     # > expect drained.n1 == 0%
     # facts: check, expectation
-    await s.expect(drained["n1"] == 0.0)
+    await s.expect(drained["n1"] == planc.written("0%", 0.0))
 
     # > call nurse.has_free("memory", 100) on n1
     # facts: check
@@ -207,7 +207,7 @@ async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
 
     # > expect back.n1 > 32%
     # facts: check, expectation
-    await s.expect(back["n1"] > planc.quantity("32%"))
+    await s.expect(back["n1"] > planc.written("32%"))
 
 
 # > scenario "a slow backend gets fewer requests until it is fast again" {
@@ -253,7 +253,7 @@ async def test_a_slow_backend_gets_fewer_requests_until_it_is_fast_again(
 
     # > expect slow.n1 < 15%
     # facts: check, expectation
-    await s.expect(slow["n1"] < planc.quantity("15%"))
+    await s.expect(slow["n1"] < planc.written("15%"))
 
     # > call nurse.thinks(5) on n1
     # facts: check
@@ -282,4 +282,4 @@ async def test_a_slow_backend_gets_fewer_requests_until_it_is_fast_again(
 
     # > expect fast.n1 > 30%
     # facts: check, expectation
-    await s.expect(fast["n1"] > planc.quantity("30%"))
+    await s.expect(fast["n1"] > planc.written("30%"))

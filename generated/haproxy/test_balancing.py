@@ -211,10 +211,10 @@ async def test_with_round_robin_all_backends_get_equal_shares(
     await s.expect(
         planc.both(
             planc.both(
-                share["n1"] > planc.quantity("32%"),
-                share["n2"] > planc.quantity("32%"),
+                share["n1"] > planc.written("32%"),
+                share["n2"] > planc.written("32%"),
             ),
-            share["n3"] > planc.quantity("32%"),
+            share["n3"] > planc.written("32%"),
         ),
     )
 
@@ -251,8 +251,8 @@ async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
     # facts: check, expectation
     await s.expect(
         planc.both(
-            share["n1"] > planc.quantity("15%"),
-            share["n1"] < planc.quantity("18%"),
+            share["n1"] > planc.written("15%"),
+            share["n1"] < planc.written("18%"),
         ),
     )
 
@@ -260,8 +260,8 @@ async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
     # facts: check, expectation
     await s.expect(
         planc.both(
-            share["n2"] > planc.quantity("32%"),
-            share["n2"] < planc.quantity("35%"),
+            share["n2"] > planc.written("32%"),
+            share["n2"] < planc.written("35%"),
         ),
     )
 
@@ -269,8 +269,8 @@ async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
     # facts: check, expectation
     await s.expect(
         planc.both(
-            share["n3"] > planc.quantity("48%"),
-            share["n3"] < planc.quantity("52%"),
+            share["n3"] > planc.written("48%"),
+            share["n3"] < planc.written("52%"),
         ),
     )
 
@@ -301,14 +301,14 @@ async def test_with_least_connections_a_slow_backend_gets_fewer_requests(
 
     # > expect share.n1 < 20%
     # facts: check, expectation
-    await s.expect(share["n1"] < planc.quantity("20%"))
+    await s.expect(share["n1"] < planc.written("20%"))
 
     # > expect share.n2 > 30% and share.n3 > 30%
     # facts: check, expectation
     await s.expect(
         planc.both(
-            share["n2"] > planc.quantity("30%"),
-            share["n3"] > planc.quantity("30%"),
+            share["n2"] > planc.written("30%"),
+            share["n3"] > planc.written("30%"),
         ),
     )
 
@@ -339,15 +339,15 @@ async def test_with_weighted_least_connections_double_speed_counts_as_much(
 
     # > expect share.n1 > 30%
     # facts: check, expectation
-    await s.expect(share["n1"] > planc.quantity("30%"))
+    await s.expect(share["n1"] > planc.written("30%"))
 
     # > expect share.n2 < 25%
     # facts: check, expectation
-    await s.expect(share["n2"] < planc.quantity("25%"))
+    await s.expect(share["n2"] < planc.written("25%"))
 
     # > expect share.n3 > 30%
     # facts: check, expectation
-    await s.expect(share["n3"] > planc.quantity("30%"))
+    await s.expect(share["n3"] > planc.written("30%"))
 
 
 # > scenario "with the less busy of two random choices, a slow backend gets fewer requests but not none" {
@@ -376,14 +376,14 @@ async def test_with_the_less_busy_of_two_random_choices_a_slow_backend(
 
     # > expect share.n1 > 0 and share.n1 < 25%
     # facts: check, expectation
-    await s.expect(planc.both(share["n1"] > 0, share["n1"] < planc.quantity("25%")))
+    await s.expect(planc.both(share["n1"] > 0, share["n1"] < planc.written("25%")))
 
     # > expect share.n2 > 30% and share.n3 > 30%
     # facts: check, expectation
     await s.expect(
         planc.both(
-            share["n2"] > planc.quantity("30%"),
-            share["n3"] > planc.quantity("30%"),
+            share["n2"] > planc.written("30%"),
+            share["n3"] > planc.written("30%"),
         ),
     )
 
@@ -413,7 +413,7 @@ async def test_with_first_available_the_next_backend_is_used_only_when_the(
 
     # > expect few.n1 == 100%
     # facts: check, expectation
-    await s.expect(few["n1"] == planc.quantity("100%"))
+    await s.expect(few["n1"] == planc.written("100%"))
 
     # > run some_more
     # facts: workload=some_more
@@ -427,12 +427,12 @@ async def test_with_first_available_the_next_backend_is_used_only_when_the(
     # > expect more.n2 > 20% and more.n1 > more.n2
     # facts: check, expectation
     await s.expect(
-        planc.both(more["n2"] > planc.quantity("20%"), more["n1"] > more["n2"]),
+        planc.both(more["n2"] > planc.written("20%"), more["n1"] > more["n2"]),
     )
 
     # > expect more.n3 < 5%
     # facts: check, expectation
-    await s.expect(more["n3"] < planc.quantity("5%"))
+    await s.expect(more["n3"] < planc.written("5%"))
 
 
 # > scenario "each of 100 concurrent requests gets exactly one response" {
@@ -464,10 +464,10 @@ async def test_each_of_100_concurrent_requests_gets_exactly_one_response(
     await s.expect(
         planc.both(
             planc.both(
-                share["n1"] > planc.quantity("32%"),
-                share["n2"] > planc.quantity("32%"),
+                share["n1"] > planc.written("32%"),
+                share["n2"] > planc.written("32%"),
             ),
-            share["n3"] > planc.quantity("32%"),
+            share["n3"] > planc.written("32%"),
         ),
     )
 

@@ -181,14 +181,14 @@ async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -
 
     # > expect moved.of_the_others == 0%
     # facts: check, expectation
-    await s.expect(moved["of_the_others"] == 0.0)
+    await s.expect(moved["of_the_others"] == planc.written("0%", 0.0))
 
     # > expect moved.of_all > 15% and moved.of_all <= 50%
     # facts: check, expectation
     await s.expect(
         planc.both(
-            moved["of_all"] > planc.quantity("15%"),
-            moved["of_all"] <= planc.quantity("50%"),
+            moved["of_all"] > planc.written("15%"),
+            moved["of_all"] <= planc.written("50%"),
         ),
     )
 
@@ -243,14 +243,14 @@ async def test_by_header_only_the_keys_of_a_dead_backend_move(
 
     # > expect moved.of_the_others == 0%
     # facts: check, expectation
-    await s.expect(moved["of_the_others"] == 0.0)
+    await s.expect(moved["of_the_others"] == planc.written("0%", 0.0))
 
     # > expect moved.of_all > 15% and moved.of_all <= 50%
     # facts: check, expectation
     await s.expect(
         planc.both(
-            moved["of_all"] > planc.quantity("15%"),
-            moved["of_all"] <= planc.quantity("50%"),
+            moved["of_all"] > planc.written("15%"),
+            moved["of_all"] <= planc.written("50%"),
         ),
     )
 
@@ -305,13 +305,13 @@ async def test_by_parameter_only_the_keys_of_a_dead_backend_move(
 
     # > expect moved.of_the_others == 0%
     # facts: check, expectation
-    await s.expect(moved["of_the_others"] == 0.0)
+    await s.expect(moved["of_the_others"] == planc.written("0%", 0.0))
 
     # > expect moved.of_all > 15% and moved.of_all <= 50%
     # facts: check, expectation
     await s.expect(
         planc.both(
-            moved["of_all"] > planc.quantity("15%"),
-            moved["of_all"] <= planc.quantity("50%"),
+            moved["of_all"] > planc.written("15%"),
+            moved["of_all"] <= planc.written("50%"),
         ),
     )

@@ -139,14 +139,14 @@ async def test_a_backend_that_fails_its_health_check_gets_no_request(
 
     # > expect share.n2 == 0%
     # facts: check, expectation
-    await s.expect(share["n2"] == 0.0)
+    await s.expect(share["n2"] == planc.written("0%", 0.0))
 
     # > expect share.n1 > 45% and share.n3 > 45%
     # facts: check, expectation
     await s.expect(
         planc.both(
-            share["n1"] > planc.quantity("45%"),
-            share["n3"] > planc.quantity("45%"),
+            share["n1"] > planc.written("45%"),
+            share["n3"] > planc.written("45%"),
         ),
     )
 
@@ -213,11 +213,16 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
 
     # > expect early.n2 > 0% and early.n2 < 25%
     # facts: check, expectation
-    await s.expect(planc.both(early["n2"] > 0.0, early["n2"] < planc.quantity("25%")))
+    await s.expect(
+        planc.both(
+            early["n2"] > planc.written("0%", 0.0),
+            early["n2"] < planc.written("25%"),
+        ),
+    )
 
     # > expect late.n2 > 30%
     # facts: check, expectation
-    await s.expect(late["n2"] > planc.quantity("30%"))
+    await s.expect(late["n2"] > planc.written("30%"))
 
 
 # > scenario "a backend is killed under load, and its requests are retried on others" {

@@ -196,7 +196,7 @@ async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) 
 
     # > expect arrived == sent
     # facts: check, expectation
-    await s.expect(arrived == sent)
+    await s.expect(planc.infix(arrived, "==", sent))
 
 
 # > scenario "messages arrive over links of 200 ms" {

@@ -187,10 +187,11 @@ async def test_numbers_increase_with_every_call(s: planc.Scenario) -> None:
     # > expect last([first_number, last_number]) == float(str(last_number))
     # facts: check, expectation
     await s.expect(
-        planc.last(
-            planc.items([first_number, last_number]),
-        )
-        == planc.float_(planc.str_(last_number)),
+        planc.infix(
+            planc.last(planc.items([first_number, last_number])),
+            "==",
+            planc.float_(planc.str_(last_number)),
+        ),
     )
 
     # > expect sum([first_number, last_number]) > 0 and not (last_number < first_number)
@@ -198,7 +199,7 @@ async def test_numbers_increase_with_every_call(s: planc.Scenario) -> None:
     await s.expect(
         planc.both(
             planc.sum_(planc.items([first_number, last_number])) > 0,
-            planc.negate(last_number < first_number),
+            planc.negate(planc.infix(last_number, "<", first_number)),
         ),
     )
 

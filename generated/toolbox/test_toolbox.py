@@ -158,7 +158,7 @@ async def test_greeting_leaks_neither_memory_nor_files(s: planc.Scenario) -> Non
 
     # > expect memory(n1) < 200MB
     # facts: check, expectation
-    await s.expect(planc.memory(planc.node(door, "n1")) < planc.quantity("200MB"))
+    await s.expect(planc.memory(planc.node(door, "n1")) < planc.written("200MB"))
 
     # > expect open_files(n1) < 200
     # facts: check, expectation

@@ -84,6 +84,7 @@ from planc_runtime.plan.expressions.call_conditions import times_out as times_ou
 from planc_runtime.plan.expressions.compound_expr import between as between
 from planc_runtime.plan.expressions.compound_expr import both as both
 from planc_runtime.plan.expressions.compound_expr import chain as chain
+from planc_runtime.plan.expressions.compound_expr import chained as chained
 from planc_runtime.plan.expressions.compound_expr import contains as contains
 from planc_runtime.plan.expressions.compound_expr import either as either
 from planc_runtime.plan.expressions.compound_expr import ends_with as ends_with
@@ -93,18 +94,23 @@ from planc_runtime.plan.expressions.compound_expr import is_in as is_in
 from planc_runtime.plan.expressions.compound_expr import items as items
 from planc_runtime.plan.expressions.compound_expr import matches as matches
 from planc_runtime.plan.expressions.compound_expr import negate as negate
+from planc_runtime.plan.expressions.compound_expr import not_in as not_in
 from planc_runtime.plan.expressions.compound_expr import or_else as or_else
 from planc_runtime.plan.expressions.compound_expr import or_none as or_none
 from planc_runtime.plan.expressions.compound_expr import power as power
 from planc_runtime.plan.expressions.compound_expr import record as record
+from planc_runtime.plan.expressions.compound_expr import spread as spread
 from planc_runtime.plan.expressions.compound_expr import starts_with as starts_with
 from planc_runtime.plan.expressions.compound_expr import text as text
+from planc_runtime.plan.expressions.compound_expr import value_if as value_if
+from planc_runtime.plan.expressions.compound_expr import with_keywords as with_keywords
 from planc_runtime.plan.expressions.comprehensions import comprehension as comprehension
 from planc_runtime.plan.expressions.comprehensions import item as item
 from planc_runtime.plan.expressions.comprehensions import loop as loop
 from planc_runtime.plan.expressions.comprehensions import of_items as of_items
 from planc_runtime.plan.expressions.comprehensions import unpacked as unpacked
 from planc_runtime.plan.expressions.expr import Expr as Expr
+from planc_runtime.plan.expressions.expr import element as element
 from planc_runtime.plan.expressions.expr import let as let
 from planc_runtime.plan.expressions.expr import var as var
 from planc_runtime.plan.expressions.node_targets import all_of as all_of
@@ -350,7 +356,9 @@ lazy from planc_runtime.plan.expressions.quantity_and_sql_helpers import (
 lazy from planc_runtime.plan.expressions.quantity_and_sql_helpers import param as param
 lazy from planc_runtime.plan.expressions.quantity_and_sql_helpers import quantity as quantity
 lazy from planc_runtime.plan.expressions.quantity_and_sql_helpers import sql as sql
+lazy from planc_runtime.plan.expressions.quantity_and_sql_helpers import written as written
 lazy from planc_runtime.plan.functions.python_builtins import abs_ as abs_
+lazy from planc_runtime.plan.functions.python_builtins import as_list as as_list
 lazy from planc_runtime.plan.functions.python_builtins import bool_ as bool_
 lazy from planc_runtime.plan.functions.python_builtins import dict_ as dict_
 lazy from planc_runtime.plan.functions.python_builtins import enumerate_ as enumerate_

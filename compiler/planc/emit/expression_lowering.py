@@ -16,6 +16,7 @@ from planc.emit.python_tree import (
     List,
     Negative,
     Operation,
+    Quantity,
     Subscript,
     Tuple,
     Variable,
@@ -24,8 +25,8 @@ from planc.emit.python_tree import (
     planc,
     positional,
 )
-from planc.emit.unit_literals import literal
-from planc.model.expressions import AS_FIELD, ON_CLUSTER
+from planc.emit.unit_literals import UNITS, literal
+from planc.model.expressions import AS_FIELD, IMPLIED, ON_CLUSTER
 from planc_vocabulary.measures import MEASURES
 
 RENAMED = {
@@ -119,8 +120,12 @@ class Expressions:
                 return planc("node", self.reference(cluster), Constant(name))
             case m.Member(value=value, field=field):
                 return self.member(value, field)
+            case m.Element(value=value, index=m.Constant(value=str(key))) if key.isidentifier():
+                return planc("element", self.operand(value), Constant(key))
             case m.Element(value=value, index=index):
-                return Subscript(self.operand(value), self.lower(index))
+                return Subscript(self.operand(value), self.shown(index))
+            case m.Apply(keywords=keywords, by=None) if keywords:
+                return planc("with_keywords", self.apply(expression), *map(Constant, keywords))
             case m.Apply():
                 return self.apply(expression)
             case m.Operator():
@@ -139,8 +144,10 @@ class Expressions:
                 return planc("between", self.number(low), self.number(high))
             case m.Spread(center=center, spread=spread):
                 return self.spread(center, spread)
+            case m.Conditional(condition=test, then=then, otherwise=otherwise, is_trailing=True):
+                return planc("value_if", *map(self.shown, (then, test, otherwise)))
             case m.Conditional(condition=test, then=then, otherwise=otherwise):
-                return planc("if_else", *map(self.lower, (test, then, otherwise)))
+                return planc("if_else", *map(self.shown, (test, then, otherwise)))
             case m.Comprehension():
                 return self.comprehension(expression)
             case m.Unpacked() if variable := self.variable_of_part(expression):
@@ -155,6 +162,26 @@ class Expressions:
                 return Operation("*", self.measure(expression), Constant(8))
             case m.Measure():
                 return self.measure(expression)
+
+    def shown(self, expression: m.Expression) -> Code:
+        """Lower a part of an expression, so that a message can show it as the plan has it."""
+        if not _has_spelling(expression):
+            return self.lower(expression)
+        match expression:
+            case m.Constant(value=value, written=text, computed_from=source):
+                plain = literal(value, expression.type, text)
+                if not source and plain.flat == Quantity(0, text).flat:
+                    return planc("written", Constant(text))
+                return planc("written", Constant(source or text), plain)
+            case m.ListOf(items=items):
+                return planc("items", List(positional(*map(self.shown, items))))
+            case m.RecordOf(fields=fields):
+                entries = (entry(self.part(key), self.shown(each)) for key, each in fields)
+                return planc("record", Dict(tuple(entries)))
+            case m.Interval(low=low, high=high):
+                return planc("between", self.shown(low), self.shown(high))
+        assert isinstance(expression, m.Spread)
+        return planc("spread", self.shown(expression.center), self.shown(expression.spread))
 
     # --- names and values -----------------------------------------------------------------------
 
@@ -216,11 +243,11 @@ class Expressions:
         outer = self.in_loops or Names(self.module.taken | (self.local or self.module).taken)
         inner.in_loops = outer.block()
         for loop in part.loops:
-            values = planc("items_of", Constant(loop.name), inner.lower(loop.values))
+            values = planc("items_of", Constant(loop.name), inner.shown(loop.values))
             target = inner.in_loops.bind_parts(_item_key(loop.name), loop.name)
             clauses.append(Argument(values, f"for {target} in "))
-            clauses += (Argument(planc("where", inner.lower(e)), "if ") for e in loop.conditions)
-        item = inner.lower(part.item)
+            clauses += (Argument(planc("where", inner.shown(e)), "if ") for e in loop.conditions)
+        item = inner.shown(part.item)
         if part.field_name is None:
             return Generator("planc.collect", item, clauses)
         field = Tuple(positional(inner.lower(part.field_name), item))
@@ -242,6 +269,8 @@ class Expressions:
 
     def operand(self, expression: m.Expression) -> Code:
         """Lower an operand, which must not become a plain list, dict or string."""
+        if _has_spelling(expression):
+            return self.shown(expression)
         match expression:
             case m.ListOf(items=items):
                 return self.items(items, wrapped=True)
@@ -265,9 +294,13 @@ class Expressions:
             return planc("of_items", Constant(apply.function), self.lower(condition))
         if apply.written == AS_FIELD:
             return planc("node_field", self.lower(apply.arguments[0]), Constant(apply.function))
+        if apply.written == IMPLIED:
+            return planc("as_list", self.shown(apply.arguments[0]))
         if apply.written:
             return self.address(apply)
-        arguments = [Argument(self.lower(argument)) for argument in apply.arguments]
+        # A selector of nodes needs its count as a number.
+        lower = self.lower if apply.type in ("nodes", "cluster") else self.shown
+        arguments = [Argument(lower(argument)) for argument in apply.arguments]
         if apply.function == "any_of" and (share := _is_share(apply.arguments[0])) is not None:
             arguments.append(keyword("share", Constant(share)))
         if apply.function.startswith("."):
@@ -289,20 +322,25 @@ class Expressions:
 
     def operator(self, operator: m.Operator) -> Code:
         op, operands = operator.op, operator.operands
+        match operator:
+            case m.Operator(op="not", is_short=True, operands=(m.Operator(op="in") as search,)):
+                return planc("not_in", *map(self.shown, search.operands))
+            case m.Operator(op="and", is_short=True):
+                return planc("chained", *map(self.lower, operands))
         if op in _FUNCTIONS:
-            return planc(_FUNCTIONS[op], *map(self.lower, operands))
+            return planc(_FUNCTIONS[op], *map(self.shown, operands))
         if op == "negate":
             return Negative(self.operand(operands[0]))
         left, right = operands
-        if op in SET_OPERATORS or (op in COMPARISONS and is_plain(left)):
+        if op in SET_OPERATORS or (op in COMPARISONS and _may_be_swapped(left, right)):
             # Python would swap the sides of `1 < x`, or compute the result immediately.
-            return planc("infix", self.lower(left), Constant(op), self.left(right))
+            return planc("infix", self.shown(left), Constant(op), self.left(right))
         # Python would compute `3 * "x"` on import, where no limit applies.
-        other = self.operand(right) if op == "*" and is_number(left) else self.lower(right)
+        other = self.operand(right) if op == "*" and is_number(left) else self.shown(right)
         return Operation(op, self.left(left), other)
 
     def left(self, expression: m.Expression) -> Code:
-        return self.lower(expression) if is_number(expression) else self.operand(expression)
+        return self.shown(expression) if is_number(expression) else self.operand(expression)
 
     def measure(self, measure: m.Measure) -> Code:
         row = MEASURES[measure.name]
@@ -350,6 +388,31 @@ def _is_share(count: m.Expression) -> bool | None:
     """Return whether the N of `any N of` is a percentage, unless its value must or does tell."""
     is_whole = isinstance(count, m.Constant) and count.type == "number" and type(count.value) is int
     return None if is_whole or count.type == "any" else count.type == "percent"
+
+
+def _may_be_swapped(left: m.Expression, right: m.Expression) -> bool:
+    """Python asks the right side of a comparison first if its class derives from the left's."""
+    match left, right:
+        case m.Apply(), m.Apply():
+            return left.function != right.function
+        case m.Reference(), m.Reference():
+            return not right.key and {left.means, right.means}.isdisjoint(("item", "word"))
+        case m.Operator(op="or_none" | "and"), m.Operator():
+            return True
+    return is_plain(left)
+
+
+def _has_spelling(expression: m.Expression) -> bool:
+    """Return whether the plain value of a literal would not show what the plan has written."""
+    match expression:
+        case m.Constant(cell_text=""):
+            is_quantity = expression.type in UNITS and expression.written
+            return bool(is_quantity or expression.computed_from)
+        case m.ListOf(items=items):
+            return any(map(_has_spelling, items))
+        case m.RecordOf(fields=fields):
+            return any(_has_spelling(each) for _, each in fields)
+    return isinstance(expression, m.Interval | m.Spread)
 
 
 def is_number(expression: m.Expression) -> bool:

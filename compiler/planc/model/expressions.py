@@ -29,7 +29,7 @@ ReferenceKind = Literal[
 ]
 """The kind of thing that a name refers to."""
 ON_CLUSTER, ON_NODES = "on a cluster", "on nodes"
-AS_FIELD = "as a field"
+AS_FIELD, IMPLIED = "as a field", "implied"
 _NODES_FIRST = ("changed", "owners")
 ITEM_FUNCTIONS = ("all", "any", "count")
 """The functions that accept a condition on each item of a list."""
@@ -46,6 +46,8 @@ class Constant(TypedExpression):
     value: Scalar
     written: str = ""
     """The source text, such as `50ms`. It is empty for a computed value."""
+    computed_from: str = ""
+    """The source text of a computed value, such as `2 * limit`."""
     cell_text: str = ""
     """What a cell of a file becomes in a string, if that is not the usual text: `3.10`."""
 
@@ -109,8 +111,10 @@ class Apply(TypedExpression):
     by: str | None = None
     written: str = ""
     """`ON_CLUSTER` or `ON_NODES` for the `url` made of the `on` of a request with a path, and
-    `AS_FIELD` for `n1.memory`.
+    `AS_FIELD` for `n1.memory`. The `list` around the record in `sorted(prices)` is `IMPLIED`.
     """
+    keywords: tuple[str | None, ...] = ()
+    """If an argument is named, the name of each. It is "" for none, and None for a gap."""
 
     @property
     def population(self) -> Expression | None:
@@ -146,6 +150,8 @@ class Operator(TypedExpression):
     kind: Literal["operator"] = "operator"
     op: str
     operands: tuple[Expression, ...]
+    is_short: bool = False
+    """Whether a `not` is written inside its comparison, or an `and` as a chain of comparisons."""
 
 
 class Template(TypedExpression):
@@ -205,6 +211,8 @@ class Conditional(TypedExpression):
     condition: Expression
     then: Expression
     otherwise: Expression
+    is_trailing: bool = False
+    """Whether it is written as `A if C else B`."""
 
 
 class ItemLoop(Item):

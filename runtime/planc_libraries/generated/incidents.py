@@ -564,10 +564,11 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
         planc.do_wait_until(
             planc.both(
                 planc.count(planc.leaders(members)) == 1,
-                planc.count(
-                    planc.followers(members),
-                )
-                >= planc.int_(planc.count(planc.nodes_of(members)) / 2),
+                planc.infix(
+                    planc.count(planc.followers(members)),
+                    ">=",
+                    planc.int_(planc.count(planc.nodes_of(members)) / 2),
+                ),
             ),
             within=planc.quantity("30s"),
         ),

@@ -6,6 +6,7 @@ import pytest
 
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine, assigned_name, locate, statements_after
+from planc_vocabulary.source_marks import PlanCursor
 from support.source_marks import with_marks_above
 
 MODULE = with_marks_above('''"""A plan."""
@@ -123,3 +124,15 @@ def test_what_comes_after_a_statement_in_its_function(module: str) -> None:
 
 def test_a_module_without_source_has_no_map() -> None:
     assert locate(SourceLocation("<nowhere>", 3), "x.plan") == PlanLine("<nowhere>", 3)
+
+
+def test_a_hash_in_a_long_string_is_no_comment() -> None:
+    plan = 'wait 1s  # a """ remark\nlet page = """a # one\nb # two\nc""" + "#"  # remark\n'
+    writer = PlanCursor(plan)
+
+    marks = [writer.mark_for(1), writer.mark_for(2)]
+
+    assert marks == ["# > wait 1s", '# > let page = """a # one']
+    assert writer.continuations([3, 4]) == ["# | b # two", '# | c""" + "#"']
+    assert [*map(PlanCursor(plan).line_of, marks)] == [1, 2]
+    assert PlanCursor(plan).line_of('# > let page = """a') == 2

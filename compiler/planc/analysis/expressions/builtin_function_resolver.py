@@ -18,7 +18,7 @@ from planc.analysis.expressions.type_compatibility import COMPUTABLE, describe_t
 from planc.analysis.names.scenario_dependencies import OTHERS
 from planc.analysis.names.scope import Scope
 from planc.diagnostics import Severity
-from planc.model.expressions import ITEM_FUNCTIONS
+from planc.model.expressions import IMPLIED, ITEM_FUNCTIONS
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import with_fields
@@ -29,7 +29,7 @@ lazy from planc.analysis.expressions.loop_resolver import comprehension
 lazy from planc.analysis.expressions.method_resolver import method_call
 lazy from planc.analysis.expressions.schema_file_loader import schema_file
 lazy from planc.analysis.names.name_hints import OTHER_FORMS, write_instead
-lazy from planc.analysis.names.named_arguments import by_position, with_gaps_as_none
+lazy from planc.analysis.names.named_arguments import by_position, keywords_of, with_gaps_as_none
 
 _REQUIRED_ROLES = {
     "leader": ("leader",),
@@ -68,7 +68,16 @@ class FunctionResolver:
         placed = by_position(self.problems, name, node.arguments, word.names, word.optional)
         if placed is None:
             return self.resolver.placeholder(node.span)
-        node = with_fields(node, arguments=with_gaps_as_none(placed, node))
+        keywords = keywords_of(node.arguments, placed)
+        found = self.applied(
+            with_fields(node, arguments=with_gaps_as_none(placed, node)), word, scope
+        )
+        is_call = isinstance(found, m.Apply) and len(found.arguments) == len(keywords)
+        return found.changed(keywords=keywords) if keywords and is_call else found
+
+    def applied(self, node: n.Call, word: FunctionDefinition, scope: Scope) -> m.Expression:
+        """Resolve a call whose arguments are in the order of the parameters."""
+        name = word.name
         if not self.arity(node, word):
             return self.resolver.placeholder(node.span)
         if name == SCHEMA_FILE:
@@ -211,7 +220,9 @@ class FunctionResolver:
             has_items = found.type in ("record", "text")
             is_listed = has_items and want == "list" and word.name in _OF_ANY_ITEMS
         if is_listed:
-            return m.Apply(span=node.span, type="list", function="list", arguments=(found,))
+            return m.Apply(
+                span=node.span, type="list", function="list", arguments=(found,), written=IMPLIED
+            )
         return found
 
     def port(self, node: n.Expr, target: m.Expression, scope: Scope) -> m.Expression:

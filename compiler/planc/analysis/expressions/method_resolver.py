@@ -4,7 +4,12 @@ from planc import model as m
 from planc.analysis.expressions.name_resolution import name_span
 from planc.analysis.expressions.resolver_base import ResolverBase
 from planc.analysis.expressions.type_compatibility import describe_type, fits
-from planc.analysis.names.named_arguments import arity_problem, by_position, with_gaps_as_none
+from planc.analysis.names.named_arguments import (
+    arity_problem,
+    by_position,
+    keywords_of,
+    with_gaps_as_none,
+)
 from planc.analysis.names.scope import Scope
 from planc.syntax import nodes as n
 from planc.syntax.traversal import written_name
@@ -63,8 +68,13 @@ def method_call(
         problems.report("misplaced-by", node.span, f"`{name}` takes no `by`")
     else:
         given = (resolver.analyse(each, scope) for each in with_gaps_as_none(placed, node))
+        keywords = keywords_of(node.arguments, placed)
         return m.Apply(
-            span=node.span, type=method.returns, function=f".{name}", arguments=(owner, *given)
+            span=node.span,
+            type=method.returns,
+            function=f".{name}",
+            arguments=(owner, *given),
+            keywords=keywords and ("", *keywords),
         )
     return resolver.placeholder(node.span)
 

@@ -1,7 +1,7 @@
 """Type rules and constant folding for unary, binary and conditional operators."""
 
 import re
-from functools import reduce
+from functools import partial, reduce
 
 from planc import model as m
 from planc.analysis.expressions import constant_folding
@@ -22,6 +22,7 @@ from planc.analysis.expressions.type_compatibility import (
 from planc.analysis.names.scope import Scope
 from planc.diagnostics import Edit
 from planc.model.changes import is_repeatable
+from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import with_fields
 lazy from planc.analysis.expressions.comparison_type_checks import comparable
@@ -49,7 +50,7 @@ def unary(resolver: ResolverBase, node: n.Unary, scope: Scope) -> m.Expression:
     """Resolve `not x` or `-x`."""
     if node.op == "not":
         inner = condition(resolver, node.operand, scope, "the operand of `not`")
-        return m.Operator(span=node.span, type="bool", op="not", operands=(inner,))
+        return _negation(node.span, inner, is_short=node.operand.span == node.span)
     value = resolver.analyse(node.operand, scope)
     if value.type not in COMPUTABLE and value.type != "any":
         resolver.problems.report(
@@ -58,8 +59,15 @@ def unary(resolver: ResolverBase, node: n.Unary, scope: Scope) -> m.Expression:
         return resolver.placeholder(node.span)
     if (number := constant_folding.number_of(value)) is not None:
         written = f"-{value.written}" if isinstance(value, m.Constant) and value.written else ""
-        return m.Constant(span=node.span, type=value.type, value=-number, written=written)
+        source = "" if written else resolver.source_of(node.span)
+        return m.Constant(
+            span=node.span, type=value.type, value=-number, written=written, computed_from=source
+        )
     return m.Operator(span=node.span, type=value.type, op="negate", operands=(value,))
+
+
+def _negation(span: Span, inner: m.Expression, *, is_short: bool) -> m.Operator:
+    return m.Operator(span=span, type="bool", op="not", operands=(inner,), is_short=is_short)
 
 
 def condition(resolver: ResolverBase, node: n.Expr, scope: Scope, what: str) -> m.Expression:
@@ -153,12 +161,14 @@ def chain(resolver: ResolverBase, node: n.Chain, scope: Scope) -> m.Expression:
     for at, op in enumerate(node.ops):
         link = n.Binary(span, op.removeprefix("not "), *node.operands[at : at + 2])
         test = _applied(resolver, link, operands[at], operands[at + 1], scope)
-        negated = m.Operator(span=span, type="bool", op="not", operands=(test,))
-        links.append(test if op == link.op else negated)
+        links.append(test if op == link.op else _negation(span, test, is_short=True))
         terms += (m.Constant(span=span, type="text", value=op), operands[at + 1])
-    if not all(map(is_repeatable, operands[1:-1])):
+    # A link that has been folded no longer has the operands that a message must show.
+    is_folded = any(isinstance(each, m.Constant) and each.type == "bool" for each in links)
+    if is_folded or not all(map(is_repeatable, operands[1:-1])):
         return m.Operator(span=span, type="bool", op="chain", operands=tuple(terms))
-    return reduce(lambda *both: m.Operator(span=span, type="bool", op="and", operands=both), links)
+    joined = partial(m.Operator, span=span, type="bool", op="and", is_short=True)
+    return reduce(lambda *both: joined(operands=both), links)
 
 
 def _applied(
@@ -493,7 +503,8 @@ def _fold_constants(
             resolver.problems.report("number-too-large", node.span, "the result is too large")
             return resolver.placeholder(node.span)
         if not isinstance(value, str) or len(value) <= _MAX_FOLDED_LENGTH:
-            return m.Constant(span=node.span, type=type_name, value=value)
+            source = resolver.source_of(node.span)
+            return m.Constant(span=node.span, type=type_name, value=value, computed_from=source)
     return m.Operator(span=node.span, type=type_name, op=node.op, operands=(left, right))
 
 
@@ -503,5 +514,10 @@ def conditional(resolver: ResolverBase, node: n.Conditional, scope: Scope) -> m.
     then, otherwise = resolver.analyse(node.then, scope), resolver.analyse(node.otherwise, scope)
     result_type = then.type if then.type == otherwise.type else "any"
     return m.Conditional(
-        span=node.span, type=result_type, condition=test, then=then, otherwise=otherwise
+        span=node.span,
+        type=result_type,
+        condition=test,
+        then=then,
+        otherwise=otherwise,
+        is_trailing=node.then.span.start < node.condition.span.start,
     )

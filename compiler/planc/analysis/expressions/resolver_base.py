@@ -25,3 +25,10 @@ class ResolverBase(ExpressionChecks):
         self.compared_nodes: dict[Span, list[str]] = {}
         """The strings with which a request's `node` is compared. Only a scenario can check them."""
         self.names = NameResolver(self, problems, registry, modules.project if modules else None)
+
+    def source_of(self, span: Span) -> str:
+        """Return the text of an expression on one line, or "" if no file has it."""
+        file = self.modules.project.files.get(span.path) if self.modules else None
+        source = file.tree.source if file else None
+        text = source.text[span.start : span.end] if source else ""
+        return " ".join(line.strip() for line in text.split("\n"))

@@ -50,6 +50,14 @@ def with_gaps_as_none(arguments: tuple[n.Expr | None, ...], call: n.Node) -> tup
     return tuple(each or n.NoneLiteral(call.span) for each in arguments)
 
 
+def keywords_of(
+    given: tuple[n.Expr, ...], placed: tuple[n.Expr | None, ...]
+) -> tuple[str | None, ...]:
+    """Return `Apply.keywords` for the arguments of a call, and their result of `by_position`."""
+    names = {id(each.value): each.name for each in given if isinstance(each, n.NamedArgument)}
+    return tuple(names.get(id(each), "") if each else None for each in placed) if names else ()
+
+
 def value_of(argument: n.Expr) -> n.Expr:
     return argument.value if isinstance(argument, n.NamedArgument) else argument
 

@@ -1,6 +1,7 @@
 """Prose description of individual statements, for `planc explain`."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from itertools import groupby
 from typing import Any
 
 from planc import model as m
@@ -24,7 +25,7 @@ class StatementDescriber:
         """Describe statements as sentences. Consecutive expectations share one sentence."""
         description: list[str] = []
         expected: list[str] = []
-        for each in body:
+        for each in _as_written(body):
             if isinstance(each, m.Expect):
                 expected.append(self.expected(each) + _scope(each))
                 continue
@@ -47,7 +48,7 @@ class StatementDescriber:
         return describe(self, part) + _scope(part)
 
     def block(self, body: Iterable[m.Statement]) -> str:
-        return join_words([self.statement(each) for each in body], "and then") or "do nothing"
+        return join_words([*map(self.statement, _as_written(body))], "and then") or "do nothing"
 
     def text(self, part: m.Item) -> str:
         """Return the source of an expression. For a named constant, add its value."""
@@ -158,13 +159,22 @@ class StatementDescriber:
         return f"inject *{name}* on {arguments}" if arguments else f"inject *{name}*"
 
     def bind(self, part: m.Bind) -> str:
-        start = f"set `{part.name}` to" if part.is_update else f"let `{part.name}` be"
+        if isinstance(part.value, m.Apply) and part.value.function == "replaced":
+            part = part.changed(value=part.value.arguments[-1])
+        start = f"set `{self.place_of_set(part)}` to" if part.is_update else f"let `{part.name}` be"
         if part.poll is not None:
             return f"{self.until(part.poll)}, and {start} the last result"
         if part.call is not None:
             return f"{start} the result of {self.call(part.call)}"
         value = self.text(part.value) if part.value else ""
         return f"{start} {value}"
+
+    def place_of_set(self, update: m.Bind) -> str:
+        """Return the names, or the place in a variable, that a `set` has before its `=`."""
+        source = update.value or update.call or update.poll
+        assert source is not None
+        head = self.source_text.of(update.span._replace(end=source.span.start))
+        return head.removeprefix("set").rpartition("=")[0].strip() or update.name
 
     def invoke(self, part: m.Invoke) -> str:
         verb = {"exec": "run", "http": "make"}.get(part.call.kind, "call")
@@ -371,6 +381,16 @@ _DESCRIBERS: dict[type[m.Statement], Callable[[StatementDescriber, Any], str]] =
     m.Expect: lambda describer, part: f"expect that {describer.expected(part)}",
     m.Stays: StatementDescriber.stays,
 }
+
+
+def _as_written(body: Iterable[m.Statement]) -> Iterator[m.Statement]:
+    """Yield one statement for a `set` that the analysis has made a `let` and plain `set`s."""
+    for _, group in groupby(body, lambda each: each.span):
+        first, *rest = group
+        if rest and all(isinstance(each, m.Bind) and each.is_update for each in rest):
+            yield first.changed(is_update=True)
+        else:
+            yield from (first, *rest)
 
 
 def _scope(part: m.Statement) -> str:

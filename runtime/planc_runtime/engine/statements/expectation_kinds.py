@@ -16,7 +16,7 @@ from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.expressions.compound_expr import Both, Negate
-from planc_runtime.plan.expressions.expr import Binary, Expr, NamedValue, Var, subexpressions
+from planc_runtime.plan.expressions.expr import Binary, Expr, NamedValue, Var, subexpressions, without_name
 from planc_runtime.plan.statements.cross_service import Agrees, Appears
 from planc_runtime.plan.statements.expectations import (
     AcknowledgedWrites,
@@ -151,6 +151,7 @@ def refuses_service(wanted: Binary) -> bool:
         left, symbol, right = right, MIRRORED.get(symbol, symbol), left
     if not isinstance(left, Measure) or left.name not in SERVED:
         return False
+    right = without_name(right)
     return symbol in ("<", "<=") or (
         symbol == "==" and isinstance(right, int | float) and not right
     )

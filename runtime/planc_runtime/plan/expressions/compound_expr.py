@@ -1,7 +1,7 @@
 """Expression tree nodes for string templates, logic, records, lists, ranges and function calls."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from typing import Any, ClassVar
 
@@ -44,6 +44,7 @@ from planc_runtime.plan.expressions.type_errors import (
     with_part,
 )
 from planc_runtime.plan.expressions.written_cells import inserted_text, inserted_value
+from planc_runtime.plan.values.ambiguous_names import IS_KEY
 from planc_runtime.plan.values.cell_texts import as_typed, texts_at
 from planc_runtime.plan.values.evaluation_errors import (
     BodyUndecodable,
@@ -165,6 +166,8 @@ class Both(Expr):
 
     left: Any
     right: Any
+    is_chain: bool = field(default=False, kw_only=True)
+    """Whether it is `a < b < c`, whose right side begins with the last operand of its left."""
     deciding: ClassVar[bool] = False
     """The value of the left side after which the right side is not needed."""
 
@@ -176,9 +179,11 @@ class Both(Expr):
         await _fetch_if(lambda: is_true(self.left, scope) is not self.deciding, self.right, scope)
 
     def binding(self) -> Binding:
-        return Binding.AND
+        return Binding.COMPARISON if self.is_chain else Binding.AND
 
     def describe(self) -> str:
+        if self.is_chain and not IS_KEY.get():
+            return f"{describe(self.left)} {_after_first_operand(self.right)}"
         return f"{operand(self.left, Binding.AND)} and {operand(self.right, Binding.AND)}"
 
     def parts(self) -> Iterable[Expr]:
@@ -222,6 +227,13 @@ class Either(Both):
         return f"{operand(self.left, Binding.OR)} or {operand(self.right, Binding.OR)}"
 
 
+def _after_first_operand(comparison: Binary | Negate) -> str:
+    if isinstance(comparison, Negate):
+        return f"not {_after_first_operand(comparison.inner)}"
+    link = comparison.as_written()
+    return f"{link.symbol} {operand(link.right, Binding.RANGE)}"
+
+
 def _is_selection(part: Any) -> bool:
     return isinstance(part, Call) and part.name in (*_ENDS, ".get")
 
@@ -231,14 +243,18 @@ class Negate(Expr):
     """`not a`."""
 
     inner: Any
+    is_infix: bool = field(default=False, kw_only=True)
+    """Whether it is `a not in b`."""
 
     def value(self, scope: Scope) -> bool:
         return not is_true(self.inner, scope)
 
     def binding(self) -> Binding:
-        return Binding.NOT
+        return Binding.COMPARISON if self.is_infix else Binding.NOT
 
     def describe(self) -> str:
+        if self.is_infix and not IS_KEY.get():
+            return f"{operand(self.inner.left, Binding.RANGE)} {_after_first_operand(self)}"
         return f"not {operand(self.inner, Binding.NOT)}"
 
     def parts(self) -> Iterable[Expr]:
@@ -318,6 +334,8 @@ class IfElse(Expr):
     condition: Any
     then: Any
     otherwise: Any
+    is_trailing: bool = field(default=False, kw_only=True)
+    """Whether it is `A if C else B`."""
 
     def value(self, scope: Scope) -> Any:
         holds = is_true(self.condition, scope)
@@ -341,6 +359,9 @@ class IfElse(Expr):
         return Binding.CONDITIONAL
 
     def describe(self) -> str:
+        if self.is_trailing and not IS_KEY.get():
+            then, condition = (operand(each, Binding.OR) for each in (self.then, self.condition))
+            return f"{then} if {condition} else {describe(self.otherwise)}"
         chosen = f"then {describe(self.then)} else {describe(self.otherwise)}"
         return f"if {describe(self.condition)} {chosen}"
 
@@ -431,6 +452,8 @@ class Between(Expr):
 
     low: Any
     high: Any
+    around: tuple[Any, ...] = field(default=(), kw_only=True)
+    """The two sides of `80ms +/- 20ms`, if it is written so."""
 
     def value(self, scope: Scope) -> Range:
         return Range(value_of(self.low, scope), value_of(self.high, scope))
@@ -439,10 +462,12 @@ class Between(Expr):
         return Binding.RANGE
 
     def describe(self) -> str:
-        return f"{describe(self.low)}..{describe(self.high)}"
+        if self.around and not IS_KEY.get():
+            return " +/- ".join(operand(each, Binding.UNION) for each in self.around)
+        return "..".join(operand(each, Binding.UNION) for each in (self.low, self.high))
 
     def witness(self, scope: Scope) -> Iterator[str]:
-        for end in self.parts():
+        for end in only_expressions(*self.around) if self.around else self.parts():
             yield from end.witness(scope)
 
     def parts(self) -> Iterable[Expr]:
@@ -458,6 +483,10 @@ class Call(Expr):
     arguments: tuple[Any, ...]
     wants_scope: bool = False
     is_field: bool = field(default=False, kw_only=True)
+    is_implied: bool = field(default=False, kw_only=True)
+    """Whether the plan has only its argument."""
+    keywords: tuple[str | None, ...] = field(default=(), kw_only=True)
+    """See `describe_arguments`."""
 
     def value(self, scope: Scope) -> Any:
         return value_of(self.held(scope), scope)
@@ -515,7 +544,9 @@ class Call(Expr):
         return "strings" if all(isinstance(each, str) for each in items) else ""
 
     def describe(self) -> str:
-        return describe_call(self.name, self.arguments, is_field=self.is_field)
+        if self.is_implied:
+            return describe(self.arguments[0])
+        return describe_call(self.name, self.arguments, self.keywords, is_field=self.is_field)
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(*self.arguments)
@@ -568,6 +599,16 @@ def negate(inner: Any) -> Expr:
     return Negate(inner)
 
 
+def chained(left: Expr, right: Expr) -> Expr:
+    """Build `a < b < c` from `a < b` and `b < c`."""
+    return Both(left, right, is_chain=True)
+
+
+def not_in(part: Any, whole: Any) -> Expr:
+    """Build `part not in whole`."""
+    return Negate(is_in(part, whole), is_infix=True)
+
+
 def is_in(part: Any, whole: Any) -> Expr:
     """Build `part in whole`."""
     return Binary("in", part, whole)
@@ -600,7 +641,8 @@ def power(base: Any, exponent: Any) -> Expr:
 
 def infix(left: Any, symbol: str, right: Any) -> Expr:
     """Build an operator that Python would not keep as it is written: `infix(1, "<", x)`."""
-    if symbol not in MIRRORED or isinstance(left, Expr):
+    is_literal = not isinstance(left, Expr) or (isinstance(left, NamedValue) and left.spelling)
+    if symbol not in MIRRORED or not is_literal:
         return Binary(symbol, left, right)
     subject = _tested(right) if left is None and symbol in ("==", "!=") else right
     return Binary(MIRRORED[symbol], subject, left, is_mirrored=True)
@@ -630,6 +672,18 @@ def if_else(condition: Any, then: Any, otherwise: Any) -> Expr:
     return IfElse(condition, then, otherwise)
 
 
+def with_keywords(call: Expr, *keywords: str | None) -> Expr:
+    """Let messages show the names that the plan gives the arguments of a function."""
+    if isinstance(call, Call) and len(call.arguments) == len(keywords):
+        return replace(call, keywords=keywords)
+    return call
+
+
+def value_if(then: Any, condition: Any, otherwise: Any) -> Expr:
+    """Build `then if condition else otherwise`."""
+    return IfElse(condition, then, otherwise, is_trailing=True)
+
+
 def record(fields: Mapping[Any, Any]) -> Expr:
     """Build a record that holds expressions, as values or as names."""
     return ComputedRecord(fields) if only_expressions(*fields) else Record(fields)
@@ -643,6 +697,11 @@ def items(members: Sequence[Any]) -> Expr:
 def between(low: Any, high: Any) -> Expr:
     """Build a range from which a value is sampled."""
     return Between(low, high)
+
+
+def spread(center: Any, width: Any) -> Expr:
+    """Build `center +/- width`."""
+    return Between(Binary("-", center, width), Binary("+", center, width), around=(center, width))
 
 
 def _either_source(scope: Scope, *alternatives: Any) -> Origin:

@@ -9,9 +9,10 @@ evaluation itself is synchronous.
 """
 
 import math
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import IntEnum, auto
 from functools import partial
 from typing import Any, ClassVar, NoReturn
@@ -58,6 +59,8 @@ from planc_vocabulary.limits import CONSTANT_SIZE, DIGITS, VALUE_SIZE
 from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
 lazy from planc_runtime.plan.values import set_algebra
 lazy from planc_runtime.plan.values.instants import Instant, with_instants
+
+_QUANTITY = re.compile(r"-?[\d.]+[A-Za-z]*(?:%|/[a-z]+)?")
 
 
 class Binding(IntEnum):
@@ -251,15 +254,30 @@ def describe(thing: Any) -> str:
 
 def operand(thing: Any, least: Binding) -> str:
     """Describe an operand, in parentheses if it binds less tightly than its place requires."""
-    is_loose = isinstance(thing, Expr) and thing.binding() < least and not IS_KEY.get()
-    return f"({describe(thing)})" if is_loose else describe(thing)
+    text = describe(thing)
+    binding = thing.binding() if isinstance(thing, Expr) else _binding_of_literal(text)
+    return f"({text})" if binding < least and not IS_KEY.get() else text
 
 
-def describe_call(name: str, arguments: Sequence[Any], *, is_field: bool) -> str:
+def _binding_of_literal(text: str) -> Binding:
+    return Binding.SIGN if text.startswith("-") else Binding.ATOM
+
+
+def describe_arguments(arguments: Sequence[Any], keywords: Sequence[str | None] = ()) -> str:
+    """A keyword is "" for an argument without a name, and None for one that the plan omits."""
+    if not keywords or IS_KEY.get():
+        return ", ".join(map(describe, arguments))
+    given = (pair for pair in zip(keywords, arguments, strict=True) if pair[0] is not None)
+    return ", ".join(f"{name} = {describe(e)}" if name else describe(e) for name, e in given)
+
+
+def describe_call(
+    name: str, arguments: Sequence[Any], keywords: Sequence[str | None] = (), *, is_field: bool
+) -> str:
     """Describe a function, which the plan may have written as a field of its only argument."""
     if is_field and not IS_KEY.get():
         return f"{operand(arguments[0], Binding.ATOM)}.{name}"
-    return f"{name}({', '.join(map(describe, arguments))})"
+    return f"{name}({describe_arguments(arguments, keywords)})"
 
 
 async def evaluate(thing: Any, scope: Scope) -> Any:
@@ -281,6 +299,11 @@ def subexpressions(thing: Any) -> Iterator[Expr]:
         yield thing
         for part in thing.parts():
             yield from subexpressions(part)
+
+
+def without_name(thing: Any) -> Any:
+    """Return the value of a constant that has a name or a spelling, or else the thing itself."""
+    return without_name(thing.known) if type(thing) is NamedValue else thing
 
 
 def only_expressions(*things: Any) -> tuple[Expr, ...]:
@@ -369,6 +392,19 @@ class NamedValue(Expr):
     quotes: tuple[Quote, ...] = field(default=(), kw_only=True, repr=False)
     """The requests from whose responses the value comes."""
     source: Origin = field(default=Source.PLAN, kw_only=True, repr=False)
+    spelling: str = field(default="", kw_only=True, repr=False)
+    """The text of a constant that has no name: `200ms`, or `2 * limit`."""
+
+    def binding(self) -> Binding:
+        if not self.spelling:
+            return Binding.ATOM
+        if _QUANTITY.fullmatch(self.spelling):
+            return _binding_of_literal(self.spelling)
+        return Binding.COMPARISON if isinstance(self.known, bool) else Binding.SUM
+
+    def witness(self, scope: Scope) -> Iterator[str]:
+        if not self.spelling:
+            yield from Expr.witness(self, scope)
 
     def value(self, scope: Scope) -> Any:
         return value_of(self.known, scope)
@@ -380,6 +416,8 @@ class NamedValue(Expr):
         return self.known.cell_texts(scope) if isinstance(self.known, Expr) else None
 
     def describe(self) -> str:
+        if self.spelling and not IS_KEY.get():
+            return self.spelling
         found = self.name or (self.location and assigned_name(self.location))
         return found or ("the reply" if self.location else describe(self.known))
 
@@ -473,6 +511,8 @@ class Field(Expr):
     owner: Expr
     key: Any
     """Match it with `key=str("name")`, because comparing a computed key builds an expression."""
+    is_index: bool = field(default=False, kw_only=True)
+    """Whether a name is written in brackets."""
 
     def value(self, scope: Scope) -> Any:
         return value_of(self.held(scope), scope)
@@ -499,10 +539,11 @@ class Field(Expr):
         return texts and texts_at(texts, value_of(self.key, scope))
 
     def for_presence_test(self) -> Expr:
-        return type(self)(self.owner, TestedName(self.key)) if type(self.key) is str else self
+        return replace(self, key=TestedName(self.key)) if type(self.key) is str else self
 
     def describe(self) -> str:
-        if isinstance(self.key, str) and self.key.isidentifier():
+        is_name = isinstance(self.key, str) and self.key.isidentifier()
+        if is_name and (not self.is_index or IS_KEY.get()):
             return f"{operand(self.owner, Binding.ATOM)}.{self.key}"
         return f"{operand(self.owner, Binding.ATOM)}[{describe(self.key)}]"
 
@@ -748,9 +789,12 @@ class Binary(Expr):
             return Binding.SIGN
         return _BINDINGS.get(self.symbol, Binding.COMPARISON)
 
+    def as_written(self) -> Binary:
+        return Binary(MIRRORED[self.symbol], self.right, self.left) if self.is_mirrored else self
+
     def describe(self) -> str:
         if self.is_mirrored and not IS_KEY.get():
-            return Binary(MIRRORED[self.symbol], self.right, self.left).describe()
+            return self.as_written().describe()
         own = self.binding()
         right = operand(self.right, Binding(own + 1))
         if own is Binding.SIGN:
@@ -775,6 +819,12 @@ class Binary(Expr):
 def let(name: str, value: Any) -> Expr:
     """Name a value of the plan."""
     return NamedValue(value, name)
+
+
+def element(owner: Any, name: str) -> Any:
+    """Build `owner["name"]`, which means the same as `owner.name`."""
+    found = owner[name]
+    return replace(found, is_index=True) if isinstance(found, Field) else found
 
 
 def var(name: str) -> Expr:

@@ -6,7 +6,7 @@ from typing import Any
 lazy from fractions import Fraction
 
 from planc_runtime.plan.expressions.compound_expr import text
-from planc_runtime.plan.expressions.expr import Expr, var
+from planc_runtime.plan.expressions.expr import Expr, NamedValue, var
 from planc_vocabulary.decimals import number_from
 lazy from planc_vocabulary.units import parse_quantity
 
@@ -14,6 +14,11 @@ lazy from planc_vocabulary.units import parse_quantity
 def quantity(written: str) -> float:
     """Return the SI value of a quantity as a plain number: `quantity("80ms") == 0.08`."""
     return parse_quantity(written)
+
+
+def written(text: str, value: Any = None) -> Expr:
+    """Return a constant that messages show as its text. Without a value, it is a quantity."""
+    return NamedValue(parse_quantity(text) if value is None else value, spelling=text)
 
 
 def exact_number(written: str) -> float:

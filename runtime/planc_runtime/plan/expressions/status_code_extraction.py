@@ -5,7 +5,7 @@ from dataclasses import fields, is_dataclass
 from typing import Any
 
 from planc_runtime.plan.expressions.compound_expr import Between, Items
-from planc_runtime.plan.expressions.expr import Binary, Var
+from planc_runtime.plan.expressions.expr import Binary, Var, without_name
 
 _NAMES = frozenset({"code", "status", "exit"})
 _MAX_STATUS = 999
@@ -26,8 +26,10 @@ def _statuses_of(operand: Any) -> Iterator[int | str]:
     match operand:
         case int() | str():
             yield operand
-        case Between(low=int(low), high=int(high)):
-            yield from (status for status in range(_MAX_STATUS + 1) if low <= status <= high)
+        case Between():
+            low, high = without_name(operand.low), without_name(operand.high)
+            if isinstance(low, int) and isinstance(high, int):
+                yield from (status for status in range(_MAX_STATUS + 1) if low <= status <= high)
 
 
 def _found(part: Any, symbols: tuple[str, ...]) -> Iterator[Any]:
@@ -35,9 +37,10 @@ def _found(part: Any, symbols: tuple[str, ...]) -> Iterator[Any]:
         case (
             Binary(left=Var(name=name), right=other) | Binary(left=other, right=Var(name=name))
         ) if name in _NAMES and part.symbol in symbols:
+            other = without_name(other)
             listed = other.members if isinstance(other, Items) else other
             is_list = part.symbol not in ("==", "!=") and isinstance(listed, list | tuple)
-            yield from listed if is_list else (other,)
+            yield from map(without_name, listed) if is_list else (other,)
         case Mapping():
             for inner in part.values():
                 yield from _found(inner, symbols)

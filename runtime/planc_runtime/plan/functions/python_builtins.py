@@ -15,6 +15,7 @@ from planc_runtime.plan.expressions.expr import (
     Expr,
     Field,
     describe,
+    describe_arguments,
     held_of,
     operand,
     value_of,
@@ -46,6 +47,10 @@ def _items(values: Any) -> list[Any]:
         # The positions of the other values would not be those of their nodes.
         raise NodeDown(f"{', '.join(values.left_out)} must be running", nodes=values.left_out)
     return list(loop_items(values))
+
+
+def _list(values: Any) -> Any:
+    return holding(_items(values))
 
 
 def _range(*ends: Any) -> list[int]:
@@ -81,6 +86,11 @@ def _set(values: Any = ()) -> ValueSet | NodeSet:
     return ValueSet(distinct_values(members))
 
 
+def as_list(values: Any) -> Expr:
+    """Return the items of a record, a string or a range, for a function that needs a list."""
+    return Call("list", _list, (values,), is_implied=True)
+
+
 def set_(*values: Any) -> Expr:
     """Return the set of the items of a list, or without one the empty set."""
     return Call("set", _set, values)
@@ -108,7 +118,7 @@ class MergedRecord(Call):
     def describe(self) -> str:
         parts = (
             describe(each)[1:-1]
-            if isinstance(each, dict | Record | ComputedRecord)
+            if isinstance(each, Record | ComputedRecord) or (isinstance(each, dict) and each)
             else f"**{operand(each, Binding.SUM)}"
             for each in self.arguments
         )
@@ -204,7 +214,7 @@ def range_(*ends: Any) -> Expr:
 
 def list_(x: Any) -> Expr:
     """Return the values that a loop would go through."""
-    return Call("list", lambda values: holding(_items(values)), (x,))
+    return Call("list", _list, (x,))
 
 
 def dict_(pairs: Any) -> Expr:
@@ -263,7 +273,8 @@ class MethodCall(Call):
 
     def describe(self) -> str:
         owner, *given = self.arguments
-        return f"{operand(owner, Binding.ATOM)}{self.name}({', '.join(map(describe, given))})"
+        inside = describe_arguments(given, self.keywords[1:])
+        return f"{operand(owner, Binding.ATOM)}{self.name}({inside})"
 
 
 def _call_method(name: str, owner: Any, *arguments: Any) -> Any:

@@ -11,9 +11,11 @@ from planc.model.base import Part, fields
 
 _IGNORED: dict[type[Part], str] = {
     Part: "span",
-    m.Constant: "written",
+    m.Constant: "written computed_from",
+    m.Operator: "is_short",
+    m.Conditional: "is_trailing",
     m.Unpacked: "written",
-    m.Apply: "written",
+    m.Apply: "written keywords",
     m.Declaration: "key name is_own adjusts is_inline",
     m.Service: "folder",
     m.Client: "folder has_over",

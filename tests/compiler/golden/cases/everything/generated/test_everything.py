@@ -889,7 +889,7 @@ async def test_expectations(s: planc.Scenario) -> None:
                 planc.metric(planc.node(store, "n1"), "heap") < 10,
                 planc.open_files(planc.node(store, "n1")) < 5,
             ),
-            planc.memory(planc.node(store, "n1")) < planc.quantity("64MiB"),
+            planc.memory(planc.node(store, "n1")) < planc.written("64MiB"),
         ),
     )
 
@@ -913,11 +913,11 @@ async def test_expectations(s: planc.Scenario) -> None:
     # > expect endpoint(n1, client) != url(n2, peer)
     # facts: check, expectation
     await s.expect(
-        planc.endpoint(
-            planc.node(store, "n1"),
-            "client",
-        )
-        != planc.url(planc.node(store, "n2"), "peer"),
+        planc.infix(
+            planc.endpoint(planc.node(store, "n1"), "client"),
+            "!=",
+            planc.url(planc.node(store, "n2"), "peer"),
+        ),
     )
 
     # > expect distinct(sorted(nodes(store).name)) == nodes(store).name
@@ -978,7 +978,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     # > expect max(reply.latency, 3ms) < 5ms
     # facts: check, expectation, step latency
     await s.expect(
-        planc.max_(reply["latency"], planc.quantity("3ms")) < planc.quantity("5ms"),
+        planc.max_(reply["latency"], planc.written("3ms")) < planc.written("5ms"),
     )
 
     # > expect throughput >= 90/s

@@ -191,7 +191,7 @@ async def test_an_inner_name_hides_an_outer_one_for_as_long_as_its_block(
 
         # > expect y == x
         # facts: check, expectation
-        await s.expect(y == x_2)
+        await s.expect(planc.infix(y, "==", x_2))
 
     # > when x == 1 {
     if await s.when(x == 1):
