@@ -102,4 +102,4 @@ def test_explain_has_one_sentence_for_a_set(project: Project, monkeypatch, capsy
     assert main(["explain", "plans/sets.plan"]) == 0
 
     prose = " ".join(capsys.readouterr().out.split())
-    assert " ".join(sentences.values()) in re.sub(r" (?:\d+\.|-) (?=[A-Z])", " ", prose), prose
+    assert " ".join(sentences.values()) in prose
