@@ -108,7 +108,7 @@ class Declarations:
         args += self.table("hooks", {hook.name: self.hook(hook) for hook in node.hooks})
         args += constants({"mortal": node.mortal or None, "sandbox": node.sandbox or None})
         if node.job:
-            args.append(keyword("job", planc("job", *durations(within=node.job.within))))
+            args.append(keyword("job", planc("job", *self.times(within=node.job.within))))
         if policy := node.restart:
             limit = constants({"limit": policy.limit})
             args.append(keyword("restart", planc("restart_policy", Constant(policy.when), *limit)))
@@ -151,7 +151,7 @@ class Declarations:
 
     def ready(self, node: m.Ready) -> Call:
         has = self.exprs.options(has=node.has)
-        return planc("ready", self.probe(node.probe), *has, *durations(within=node.within))
+        return planc("ready", self.probe(node.probe), *has, *self.times(within=node.within))
 
     def status(self, node: m.Status) -> Call:
         return planc("status", self.probe(node.request), *self.exprs.options(returns=node.returns))
@@ -162,11 +162,11 @@ class Declarations:
         return request(self.exprs, node)
 
     def metrics(self, node: m.Metrics) -> Call:
-        every = durations(every=node.every)
+        every = self.times(every=node.every)
         return planc("metrics", request(self.exprs, node.request), *every)
 
     def stop(self, node: m.Stop) -> Call:
-        after = durations(kill_after=node.kill_after)
+        after = self.times(kill_after=node.kill_after)
         return planc("stop", Constant(node.signal), *after)
 
     def plant(self, node: m.PlantedBug) -> Call:
@@ -191,7 +191,7 @@ class Declarations:
             args.append(
                 keyword("links", planc("links", literal(links.delay, "duration"), *options))
             )
-        args += durations(retransmit=node.retransmit)
+        args += self.times(retransmit=node.retransmit)
         depends = [
             planc(
                 "depends_on",
@@ -249,9 +249,10 @@ class Declarations:
         for option, statuses in (("ok_on", node.ok_on), ("absent_on", node.absent_on)):
             args += [keyword(option, strings(tuple(map(str, statuses))))] if statuses else []
         args += self.exprs.options(absent_when=node.absent_when)
-        args += durations(timeout=node.timeout, lease=node.lease) + constants({"route": node.route})
+        args += self.times(timeout=node.timeout, lease=node.lease) + constants(
+            {"route": node.route}
+        )
         args += [keyword("headers", headers(self.exprs, node.headers))] if node.headers else []
-        args += self.numbers(timeout=node.timeout_of_case)
         args += self.pairs("connect", node.connect)
         args += self.exprs.options(isolation=node.isolation)
         args += [keyword("token", self.token(node, node.token))] if node.token else []
@@ -406,6 +407,14 @@ class Declarations:
         return planc("interleaving", Constant(node.title), *turns, *args)
 
     # --- argument helpers -------------------------------------------------------------------------
+
+    def times(self, **seconds: float | m.Expression | None) -> list[Argument]:
+        """Return keyword arguments for the times that are not None."""
+        return [
+            keyword(name, self.exprs.lower(e) if isinstance(e, m.Item) else literal(e, "duration"))
+            for name, e in seconds.items()
+            if e is not None
+        ]
 
     def numbers(self, **values: m.Expression | None) -> list[Argument]:
         return [keyword(name, self.exprs.number(value)) for name, value in values.items() if value]

@@ -62,7 +62,7 @@ class Need(Item):
 class Ready(Item):
     probe: Probe | ClientCall
     has: Expression | None
-    within: float
+    within: float | Expression
 
 
 class Status(Item):
@@ -72,7 +72,7 @@ class Status(Item):
 
 class Metrics(Item):
     request: StepRequest
-    every: float | None = None
+    every: float | Expression | None = None
     """Seconds between two scrapes, or None for the runtime's default."""
 
 
@@ -91,11 +91,11 @@ class Role(Item):
 
 class Stop(Item):
     signal: str = "SIGTERM"
-    kill_after: float | None = None
+    kill_after: float | Expression | None = None
 
 
 class Job(Item):
-    within: float | None = None
+    within: float | Expression | None = None
     """Seconds in which it must complete, or None for the runtime's default."""
 
 
@@ -256,7 +256,7 @@ class Cluster(Declaration):
     members: tuple[Nodes, ...]
     settings: tuple[tuple[str, Expression], ...] = ()
     links: NormalLinks | None = None
-    retransmit: float | None = None
+    retransmit: float | Expression | None = None
     after_ready: AfterReady | None = None
     depends: tuple[Dependency, ...] = ()
     aliases: tuple[str, ...] = ()
@@ -351,9 +351,7 @@ class Client(Declaration):
     lease: float | None = None
     has_sessions: bool = False
     """Whether `lease` is the timeout of a session, to which the locks belong."""
-    timeout: float | None = None
-    timeout_of_case: Expression | None = None
-    """The timeout, if a scenario's parameter decides it."""
+    timeout: float | Expression | None = None
     route: str | None = None
     headers: tuple[tuple[Expression, Expression], ...] = ()
     connect: tuple[tuple[str, Expression], ...] = ()

@@ -218,6 +218,13 @@ def verdicts(folder: Path, old: str, new: str) -> set[Verdict]:
     return {each.verdict for each in comparison.changes}
 
 
+def test_a_timeout_that_a_run_computes_has_no_order(tmp_path: Path) -> None:
+    one, other = (PLAN.replace("timeout 1s", f"timeout int(env.{e}) * 1s") for e in "AB")
+
+    assert verdicts(tmp_path, PLAN, one) == verdicts(tmp_path, one, other) == {Verdict.DIFFERENT}
+    assert verdicts(tmp_path, one, one) == set()
+
+
 @pytest.mark.parametrize(("old", "new"), EDITS + SHOP_EDITS)
 def test_the_edit_is_weaker_and_undoing_it_is_not(old: str, new: str, tmp_path: Path) -> None:
     plan = PLAN if (old, new) in EDITS else SHOP

@@ -435,11 +435,11 @@ class _ClientResolver:
             )
         return self.resolver.number(node, self.scope, "duration", "the lease", positive=True)
 
-    def timeout(self) -> float | None:
+    def timeout(self) -> float | m.Expression | None:
         node = self.body.setting("timeout")
         if node is None:
             return None
-        return self.resolver.number(node, self.scope, "duration", "the timeout", positive=True)
+        return self.resolver.seconds(node, self.scope, "the timeout")
 
     def route(self) -> str | None:
         node = self.body.setting("route")

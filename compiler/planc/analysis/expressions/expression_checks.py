@@ -13,9 +13,10 @@ from planc.analysis.expressions.type_compatibility import (
     unit_help,
 )
 from planc.analysis.names.scope import Scope
+from planc.model.changes import reads_system
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc_vocabulary.limits import BY_TYPE
+from planc_vocabulary.limits import BY_TYPE, TIME_BOUND
 
 _HAS_ONE_TEXT = {"text", "bool", "any", *COMPUTABLE}
 
@@ -96,7 +97,8 @@ class ExpressionChecks(ABC):
             node.span,
             f"{what} must be known at compile time",
             label="this is known only at run time",
-            help="use literals and the `let` names of the file",
+            help="use literals and the `let` names of the file; the manual gives the reason under "
+            '"What the compiler must know"',
         )
         return None
 
@@ -124,6 +126,20 @@ class ExpressionChecks(ABC):
         if (limit := BY_TYPE.get(want)) and (message := limit.violation(value)):
             self.problems.report("limit-exceeded", node.span, message, help=limit.fix)
         return value
+
+    def seconds(self, node: n.Expr, scope: Scope, what: str) -> float | m.Expression:
+        """Resolve a time in a declaration. It is a number unless only the run can compute it."""
+        found = self.amount(node, scope, "duration", what, positive=True)
+        if (value := constant_folding.number_of(found)) is not None:
+            if message := TIME_BOUND.violation(value):
+                self.problems.report("limit-exceeded", node.span, message, help=TIME_BOUND.fix)
+            return value
+        is_of_node = any(isinstance(e, m.Reference) and e.means == "word" for e in m.walk(found))
+        if is_of_node or reads_system(found, surely=True):
+            message = f"{what} must be known before the nodes start"
+            help = "use literals, the `let` names of the file, and `env.NAME`"
+            self.problems.report("not-constant", node.span, message, help=help)
+        return found
 
     def amount(
         self,

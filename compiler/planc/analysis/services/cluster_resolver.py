@@ -92,9 +92,7 @@ class _ClusterResolver:
             members=members,
             settings=settings(self.body, self.scope, members, is_complete=is_complete),
             links=self.links(),
-            retransmit=self.resolver.number(
-                retransmit, self.scope, "duration", "`retransmit`", positive=True
-            )
+            retransmit=self.resolver.seconds(retransmit, self.scope, "`retransmit`")
             if retransmit
             else None,
             depends=dependencies(self.body, self.node.name.id, self.scope),

@@ -20,7 +20,7 @@ def job(body: SettingsBlock, scope: Scope) -> m.Job | None:
     if line.within is None:
         return m.Job(span=line.span)
     what = "the deadline of a job"
-    within = body.resolver.number(line.within, scope, "duration", what, positive=True)
+    within = body.resolver.seconds(line.within, scope, what)
     return m.Job(span=line.span, within=within)
 
 

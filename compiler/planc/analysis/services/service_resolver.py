@@ -247,11 +247,7 @@ class _ServiceResolver:
                 SIGNALS,
             )
         after = node.kill_after
-        seconds = (
-            self.resolver.number(after, self.scope, "duration", "the stop timeout", positive=True)
-            if after
-            else None
-        )
+        seconds = self.resolver.seconds(after, self.scope, "the stop timeout") if after else None
         return m.Stop(span=node.span, signal=node.signal, kill_after=seconds)
 
     # --- probes -----------------------------------------------------------------------------------
@@ -269,11 +265,9 @@ class _ServiceResolver:
         node = self.body.only(n.Ready)
         if node is None:
             return None
-        within = self.resolver.number(
-            node.within, self.scope, "duration", "the readiness timeout", positive=True
-        )
+        within = self.resolver.seconds(node.within, self.scope, "the readiness timeout")
         if isinstance(node.probe, n.ClientCall):
-            return self.ready_call(node, node.probe, within or 0.0)
+            return self.ready_call(node, node.probe, within)
         if node.has and isinstance(node.probe, n.TcpCheck | n.LogCheck | n.PythonCall):
             self.resolver.problems.report(
                 "has-without-response",
@@ -289,9 +283,11 @@ class _ServiceResolver:
             if isinstance(node.probe, n.GrpcCall)
             else self.calls.probe(node.probe, self.scope, self.port_names)
         )
-        return m.Ready(span=node.span, probe=probe, has=has, within=within or 0.0)
+        return m.Ready(span=node.span, probe=probe, has=has, within=within)
 
-    def ready_call(self, node: n.Ready, written: n.ClientCall, within: float) -> m.Ready | None:
+    def ready_call(
+        self, node: n.Ready, written: n.ClientCall, within: float | m.Expression
+    ) -> m.Ready | None:
         if (call := self.calls.client_call(written, self.scope)) is None:
             return None
         has = None
@@ -345,12 +341,8 @@ class _ServiceResolver:
         if node is None:
             return None
         request = self.calls.request(node.request, self.scope, self.port_names)
-        every = (
-            self.resolver.number(node.every, self.scope, "duration", "the scrape interval",
-                           positive=True)
-            if node.every
-            else None
-        )  # fmt: skip
+        what = "the scrape interval"
+        every = self.resolver.seconds(node.every, self.scope, what) if node.every else None
         return m.Metrics(span=node.span, request=request, every=every)
 
     def roles(self) -> tuple[m.Role, ...]:

@@ -9,7 +9,6 @@ from functools import partial
 
 from planc import model as m
 from planc.analysis.clients.client_resolver import client
-from planc.analysis.expressions import constant_folding
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.names.scope import Scope
 from planc.analysis.names.symbol_tables import FileSymbols, Symbol, shared_label
@@ -19,7 +18,6 @@ from planc.model.base import Part
 from planc.model.rewriting import rewritten
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc.syntax.traversal import with_fields
 
 _FOLLOWERS = (m.Workload, m.Client, m.FaultDeclaration, m.StateMachine)
 """The declarations that use a scenario's adjustments. Those of nodes keep the originals."""
@@ -49,7 +47,7 @@ def declare_in_scenario(
         if original is not None and not _has_other_protocol(line, original.node):
             symbol.node, scope = merged(resolver, original, line, Scope(visible))
             symbol.file = scope.file
-        found = workload(resolver, symbol) if kind == "workload" else _client(resolver, symbol)
+        found = workload(resolver, symbol) if kind == "workload" else client(resolver, symbol)
         return found and found.changed(adjusts=original.key if original else "", is_own=True)
 
     label = f"{position}/{shared_label(name, kind)}"
@@ -60,20 +58,6 @@ def _has_other_protocol(line: n.Node, original: n.Node) -> bool:
     if isinstance(line, n.Client) and isinstance(original, n.Client):
         return line.has_over and line.protocol != original.protocol
     return False
-
-
-def _client(resolver: ExpressionResolver, symbol: Symbol) -> m.Client:
-    """Resolve a client, whose timeout may differ from case to case."""
-    node = symbol.node
-    assert isinstance(node, n.Client)
-    lines = [e for e in node.body if isinstance(e, n.Setting) and e.word == "timeout"]
-    if len(lines) == 1:
-        value, scope = lines[0].arguments[0], Scope(symbol.file)
-        limit = resolver.amount(value, scope, "duration", "the timeout", positive=True)
-        if not constant_folding.known(limit):
-            symbol.node = with_fields(node, body=tuple(e for e in node.body if e not in lines))
-            return client(resolver, symbol).changed(timeout_of_case=limit)
-    return client(resolver, symbol)
 
 
 def case_parameters(

@@ -228,9 +228,11 @@ def build_fault_models(
             in_stack=in_stack,
             dependencies=tuple(dict.fromkeys(_dependencies(plan, cluster))),
             recovery_seconds=max(
-                [MIN_RECOVERY_SECONDS, *(each.ready.within for each in services if each.ready)]
+                [MIN_RECOVERY_SECONDS, *(_known(e.ready.within) for e in services if e.ready)]
             ),
-            stop_seconds=max((e.stop and e.stop.kill_after) or _USUAL_GRACE for e in services),
+            stop_seconds=max(
+                _known(e.stop.kill_after if e.stop else None) or _USUAL_GRACE for e in services
+            ),
             is_called=is_called,
             call_timeout=max((_timeout(plan, each) for each in callers), default=0.0),
             may_listen=any(e.ports or e.image or e.compose for e in services),
@@ -283,8 +285,13 @@ def _timeout(plan: m.Plan, workload: m.Workload) -> float:
         case m.Constant(value=int() | float() as seconds), _:
             return seconds
         case _, m.Client(timeout=timeout):
-            return timeout or 0.0
+            return _known(timeout)
     return 0.0
+
+
+def _known(seconds: float | m.Expression | None) -> float:
+    """Return 0 for a time that is not set, or that only a run can compute."""
+    return seconds if isinstance(seconds, int | float) else 0.0
 
 
 def _is_ready_made(service: m.Service) -> bool:

@@ -98,7 +98,8 @@ class StartWaiter:
         self._progress = self.context.now()
         try:
             if node.service.job is not None:
-                await self._wait_completed(node, node.service.job.within)
+                within = number(node.service.job.within, self.context.scope())
+                await self._wait_completed(node, within)
             else:
                 await self._wait_for_probe(node)
             self.first_ready.setdefault(node.machine, self.context.now())

@@ -16,7 +16,14 @@ from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.expressions.compound_expr import Both, Negate
-from planc_runtime.plan.expressions.expr import Binary, Expr, NamedValue, Var, subexpressions, without_name
+from planc_runtime.plan.expressions.expr import (
+    Binary,
+    Expr,
+    NamedValue,
+    Var,
+    subexpressions,
+    without_name,
+)
 from planc_runtime.plan.statements.cross_service import Agrees, Appears
 from planc_runtime.plan.statements.expectations import (
     AcknowledgedWrites,

@@ -17,7 +17,7 @@ class Dependency:
 class Job:
     """The mark of a service whose nodes run once and must exit with 0 before the scenario."""
 
-    within: float = 600.0
+    within: Any = 600.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +44,7 @@ def args(text: Any, when: Any = True, once: bool = False) -> Args:
     return Args(text, when, once)
 
 
-def job(within: float = 600.0) -> Job:
+def job(within: Any = 600.0) -> Job:
     """Declare that a service runs to completion, and its deadline in seconds."""
     return Job(within)
 

@@ -115,9 +115,12 @@ def compare_clusters(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scop
     compare_links(differ, old, new)
     if not differ.same(old.after_ready, new.after_ready, scope):
         compare_attribute(differ, "cluster", f"`after ready` of {name}", old, new, "after_ready")
-    texts = (f"{old.retransmit:g}s" if old.retransmit else "not set",
-             f"{new.retransmit:g}s" if new.retransmit else "not set")  # fmt: skip
-    if old.retransmit != new.retransmit:
+    if not differ.same(old.retransmit, new.retransmit, scope):
+        _, texts = _compare_times(differ, old.retransmit or 0, new.retransmit or 0)
+        texts = (
+            texts[0] if old.retransmit else "not set",
+            texts[1] if new.retransmit else "not set",
+        )
         differ.add(DIFFERENT, "cluster", f"`retransmit` of {name}", old, new, texts=texts)
 
 
@@ -256,8 +259,10 @@ def compare_timeouts(differ: Differ, old: m.Workload, new: m.Workload) -> None:
                caveat=stricter_edit_caveats.shorter_timeout())  # fmt: skip
 
 
-def timeout_of(client: m.AnyDeclaration | None, around: m.Item) -> m.Constant:
+def timeout_of(client: m.AnyDeclaration | None, around: m.Item) -> m.Expression:
     declared = client.timeout if isinstance(client, m.Client) else None
+    if isinstance(declared, m.Item):
+        return declared
     value = CLIENT_TIMEOUT if declared is None else declared
     return m.Constant(span=around.span, type="duration", value=value)
 
@@ -409,15 +414,29 @@ def _tolerated_exits(service: m.Service) -> tuple[float, str]:
     return (1 if policy.when == "on-failure" else 2), policy.when
 
 
+def _compare_times(
+    differ: Differ, old: float | m.Expression, new: float | m.Expression
+) -> tuple[Verdict | None, tuple[str, str]]:
+    """Return the verdict and the texts for two timeouts. One that a run computes has no order."""
+    before, after = (
+        side.text(each.span) if isinstance(each, m.Item) else f"{each:g}s"
+        for side, each in ((differ.old, old), (differ.new, new))
+    )
+    if isinstance(old, m.Item) or isinstance(new, m.Item):
+        return None if differ.same(old, new, EMPTY_SCOPE) else DIFFERENT, (before, after)
+    return by_size(old, new, WEAKER), (before, after)
+
+
 def compare_readiness(differ: Differ, old: m.Service, new: m.Service) -> None:
     subject = f"`ready` of `{new.name}`"
     a, b = old.ready, new.ready
     if a is None or b is None:
         compare_attribute(differ, "service", subject, old, new, "ready")
         return
-    verdict = by_size(a.within, b.within, WEAKER)
-    texts = (f"within {a.within:g}s", f"within {b.within:g}s")
-    differ.add(verdict, "timeout", subject, a, b, texts=texts)
+    verdict, texts = _compare_times(differ, a.within, b.within)
+    differ.add(
+        verdict, "timeout", subject, a, b, texts=(f"within {texts[0]}", f"within {texts[1]}")
+    )
     if not differ.same((a.probe, a.has), (b.probe, b.has), EMPTY_SCOPE):
         differ.add(DIFFERENT, "service", subject, a, b)
 
@@ -439,8 +458,7 @@ def compare_planted_bugs(differ: Differ, old: m.Service, new: m.Service) -> None
 def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
     name = f"`{new.name}`"
     timeouts = [CLIENT_TIMEOUT if each.timeout is None else each.timeout for each in (old, new)]
-    texts = (f"{timeouts[0]:g}s", f"{timeouts[1]:g}s")
-    verdict = by_size(timeouts[0], timeouts[1], WEAKER)
+    verdict, texts = _compare_times(differ, *timeouts)
     differ.add(
         verdict,
         "timeout",

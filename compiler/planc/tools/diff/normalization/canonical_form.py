@@ -30,7 +30,7 @@ Env = Mapping[str, Form]
 UNSIGNED = "unsigned"
 """The head of the form of a name that holds a number which is never negative."""
 UNSIGNED_FUNCTIONS = ("abs", "connections", "count", "cpu", "len", "memory", "open_files")
-_OMITTED_IF_EMPTY = {"poll", "is_poll", "interval", "defaults", "own_mocks", "timeout_of_case"}
+_OMITTED_IF_EMPTY = {"poll", "is_poll", "interval", "defaults", "own_mocks"}
 """A plan that does not use these keeps the digests that its `allow change-...` lines name."""
 _OF_MEASURES = {"nodes", "since", "until"}
 """These are omitted if empty for the same reason."""
