@@ -57,6 +57,9 @@ OUTAGES = {
     "many keys and a failover": (MANY_KEYS | LEADERS | FORWARDS, RECOVERY, "passed", ""),
     "a majority without a shard": (MANY_KEYS, MAJORITY, "failed", "was acknowledged for"),
     "a majority behind a proxy": (MANY_KEYS | FORWARDS, MAJORITY, "inconclusive", "a dead shard"),
+    "a paused shard that no node names": (
+        {"others": "disown", "keys": 3}, MAJORITY.replace("crash", "pause"), "failed", "",
+    ),
     "a majority with all keys": (ANYWHERE, MAJORITY, "passed", ""),
     "the other shards": ({}, OUTAGE + "expect availability on [n2, n3] >= 99%", "passed", ""),
     "a node that its clients leave": (

@@ -9,7 +9,7 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import pairwise
+from itertools import dropwhile, groupby, pairwise
 from math import inf
 
 from planc_runtime.checkers.measures.key_outages import (
@@ -106,23 +106,21 @@ class _Suspicion:
         return sum(odds_of_outage(not each.served, share) for each in repeats) >= 0
 
     def _relapses(self, period: Sequence[Operation]) -> int:
-        """Count the errors that follow an error and an answer of their node, under the same faults.
+        """Count the errors of nodes that have served since an earlier error, under the same faults.
 
         What all nodes have refused counts for the cluster.
         """
         changes = sorted(at for e in self.timeline.faults for at in (e.start, e.end or inf))
-        has_served: dict[tuple[str | None, int], bool] = {}
         count = 0
-        for each in period:
-            phase = bisect_right(changes, each.intended)
-            if each.served:
-                has_served |= {
-                    e: True for e in ((each.node, phase), (None, phase)) if e in has_served
-                }
-            else:
-                place = None if REFUSED_BY_ALL in each.extra else each.node, phase
-                count += has_served.get(place, False)
-                has_served[place] = False
+        for _, phase in groupby(period, lambda each: bisect_right(changes, each.intended)):
+            serving: set[str | None] = set()
+            for each in dropwhile(lambda each: each.served, phase):
+                place = None if REFUSED_BY_ALL in each.extra else each.node
+                if each.served:
+                    serving |= {place, None}
+                elif place in serving:
+                    serving.remove(place)
+                    count += 1
         return count
 
     def _is_known(self, period: Sequence[Operation]) -> bool:

@@ -165,8 +165,12 @@ class MajorityService:
         away = FaultWindow("", absence.began, None, tuple(e.display_name for e in absence.away))
         timeline, shards = Timeline(absence.began, now, [away]), self._record.shards
         for outage in outages_of_keys(absence.changes, timeline, shards, len(self._nodes)):
-            if outage.doubt and outage.length > self._bound:
-                self._doubt = self._doubt or outage.doubt
+            if outage.length > self._bound:
+                possible = (
+                    f"{outage.kind} may have failed for {outage.length:.1f} s without "
+                    f"{absence.names}; raise the `rate` of the load"
+                )
+                self._doubt = self._doubt or outage.doubt or possible
             began, ended = max(outage.certain, key=lambda e: e[1] - e[0], default=(now, now))
             if self._extender.patience(began, self._bound).is_over(ended):
                 seconds = ended - began

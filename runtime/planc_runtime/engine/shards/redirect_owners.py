@@ -42,8 +42,12 @@ class RedirectOwners:
 
     def _shown(self, key: Key) -> frozenset[ClusterNode]:
         """A node that is down stays an owner, but what it said about others may be out of date."""
-        answers = self._answers[key].items()
-        return frozenset(e for node, shown in answers for e in shown if node.running or e is node)
+        answers, nodes = self._answers[key], self.questions.nodes
+        owners = {e for node, shown in answers.items() for e in shown if node.running or e is node}
+        if not owners and all(node in answers for node in self.questions.running):
+            # What each running node disowns belongs to one that is down.
+            return frozenset(node for node in nodes if node.starts and not node.running)
+        return frozenset(owners)
 
     async def _ask(self, node: ClusterNode, keys: Sequence[Key]) -> None:
         shown: dict[Key, set[ClusterNode]] = {}
