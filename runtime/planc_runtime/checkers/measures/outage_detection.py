@@ -221,12 +221,21 @@ class KindService(Service):
             return None
         runs = [[failed[0]]]
         for before, moment in pairwise(failed):
-            if moment - before > _PAUSE:
+            if not self._stayed_down(before, moment):
                 runs.append([])
             runs[-1].append(moment)
         certain = [(run[0], run[-1]) for run in runs if len(run) >= MIN_FAILURES]
         end = failed[-1] if is_last else until
         return Outage(failed[0], end, since, certain, is_open, self.kind)
+
+    def _stayed_down(self, failed: float, failed_again: float) -> bool:
+        return failed_again - failed <= _PAUSE
+
+
+class ShardService(KindService):
+    """The keys of one shard. Like a whole service, it stays down between two failures."""
+
+    _stayed_down = Service._stayed_down
 
 
 def services(

@@ -17,7 +17,7 @@ from planc_runtime.checkers.measures.key_outages import (
     odds_of_outage,
     requests_by_kind,
 )
-from planc_runtime.checkers.measures.outage_detection import KindService, Outage, Service
+from planc_runtime.checkers.measures.outage_detection import Outage, Service, ShardService
 from planc_runtime.checkers.shards import KEYS_PER_NODE, Shards, keys_of
 from planc_runtime.history import Operation, Timeline
 from planc_runtime.history.operation_kinds import REFUSED_BY_ALL
@@ -51,7 +51,7 @@ def _of_known_shards(
             parts[f"{each.f} for the shard on {names}"].append(each)
     whole = Service(operations, timeline)
     for name, sent in parts.items():
-        shard = KindService(name, sent, timeline, whole)
+        shard = ShardService(name, sent, timeline, whole)
         for outage in shard.outages(timeline.start, timeline.end, 0.0):
             # What has failed since before any fault has never worked, and so has no outage.
             if outage.start >= first_fault or shard.was_served(-inf, outage.start):
