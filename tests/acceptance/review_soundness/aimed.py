@@ -59,7 +59,7 @@ def status_read(rng: Random) -> Versions:
         (
             ((_READ,), (status, _READ)),
             ((_READ,), ("let state = n1.status", _READ)),
-            ((_READ,), ("expect n1.running", _READ)),
+            ((_READ,), ("let it = { node: n1 }", "expect it.node.status.up == true", _READ)),
             ((_READ, status), (status, _READ)),
         )
     )

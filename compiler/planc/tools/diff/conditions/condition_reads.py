@@ -9,7 +9,12 @@ from dataclasses import dataclass, field, replace
 
 from planc import model as m
 from planc.tools.diff.normalization.canonical_form import Canonicalizer, Env, Form, contains
-from planc.tools.diff.normalization.side_effects import awaited_parts, own_expressions
+from planc.tools.diff.normalization.side_effects import (
+    awaited_parts,
+    declares_status,
+    may_be_status,
+    own_expressions,
+)
 from planc_vocabulary.scenario_facts import LATENCY_FIELD
 
 _ORDERINGS = ("<", "<=", ">", ">=")
@@ -54,12 +59,16 @@ def lost_read(old: list[Read], new: list[Read]) -> Read | None:
 def awaited_by(canon: Canonicalizer, line: m.Statement, env: Env) -> set[Form]:
     """Return the nodes for whose start a line may wait, and the values that it must fetch."""
     values = tuple(own_expressions(line))
-    if isinstance(line, m.Always | m.Never) or not (awaited := list(awaited_parts(values))):
+    if isinstance(line, m.Always | m.Never):
         return set()
+    untyped = filter(may_be_status, m.walk(values)) if declares_status(canon.side) else ()
+    statuses = {canon.of(each, env) for each in untyped}
+    if not (awaited := list(awaited_parts(values))):
+        return statuses
     names = (e for e in m.walk(values) if isinstance(e, m.Reference | m.NodeReference))
     clusters = {id(e.cluster) for e in m.walk(values) if isinstance(e, m.NodeReference)}
     nodes = {canon.of(e, env) for e in names if _may_name_nodes(e) and id(e) not in clusters}
-    return nodes | {canon.of(e, env) for e in awaited if isinstance(e, m.PythonValue)}
+    return statuses | nodes | {canon.of(e, env) for e in awaited if isinstance(e, m.PythonValue)}
 
 
 def _may_name_nodes(name: m.Reference | m.NodeReference) -> bool:

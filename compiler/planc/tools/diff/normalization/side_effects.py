@@ -3,7 +3,7 @@
 Each query lists the harmless kinds of statements, so a new kind is taken to do everything.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 from planc import model as m
 from planc.model.changes import reads_system
@@ -30,12 +30,13 @@ _ACTING = m.Statement | m.Expectation | m.Call
 _STATE_OF_NODES = ("status", "role", "running", "restarts", "exit", "log", "version")
 _POLLED_FIELDS = ("status", "role")
 _POLLING_FUNCTIONS = (*_POLLED_FIELDS, "leader", "leaders", "followers", "changed")
+_FETCHING_FUNCTIONS = frozenset(name for name, each in FUNCTIONS.items() if each.fetches)
 
 
 def slow_parts(find: Find, statements: object, *, has_status: bool = False) -> list[m.Part]:
     """Return the parts of some statements for which the next line waits.
 
-    If a service has a `status`, planc asks for it before it evaluates any condition.
+    `has_status` says whether a service has a `status`. Only a line that reads one asks for it.
     """
     parts = list(expanded_parts(find, statements))
     watched = {
@@ -43,7 +44,7 @@ def slow_parts(find: Find, statements: object, *, has_status: bool = False) -> l
     }
 
     def is_slow(part: m.Part) -> bool:
-        if has_status and isinstance(part, m.ExpectCondition | m.ExpectSchema | m.When):
+        if has_status and may_be_status(part):
             return True
         return _is_awaited(part) or (isinstance(part, _ACTING) and not isinstance(part, _INSTANT))
 
@@ -56,15 +57,43 @@ def awaited_parts(values: object) -> Iterator[m.Part]:
 
 
 def _is_awaited(part: m.Part) -> bool:
+    is_fetched = isinstance(part, m.Apply) and part.function in _FETCHING_FUNCTIONS
+    return is_fetched or _is_polled(part) or isinstance(part, m.PythonValue)
+
+
+def _is_polled(part: m.Part) -> bool:
     match part:
         case m.Member(value=owner) if part.field in _POLLED_FIELDS:
             # The type of a parameter is unknown.
             is_parameter = isinstance(owner, m.Reference) and owner.means == "parameter"
             return is_parameter or owner.type in ("nodes", "cluster")
-        case m.Apply(function=name):
-            is_fetched = name in FUNCTIONS and FUNCTIONS[name].fetches
-            return is_fetched or name in _POLLING_FUNCTIONS
-    return isinstance(part, m.PythonValue)
+    return isinstance(part, m.Apply) and part.function in _POLLING_FUNCTIONS
+
+
+def may_be_status(part: m.Part) -> bool:
+    """Return whether a value may be a status or a role, although no type shows that it is."""
+    match part:
+        case m.Member(value=owner, field=name, is_http_status=False):
+            pass
+        case m.Element(value=owner, index=m.Constant(value=str(name))):
+            pass
+        case _:
+            return isinstance(part, m.Reference) and part.reads_system
+    return name in _POLLED_FIELDS and not _is_polled(part) and owner.type != "record"
+
+
+def declares_status(side: Revision) -> bool:
+    return any(isinstance(each, m.Service) and each.status for each in side.declarations.values())
+
+
+def can_split(side: Revision, conditions: Sequence[m.Expression]) -> bool:
+    """Return whether the sides of an `and` see the same if each has a line of its own.
+
+    One line asks for each status first, and then looks at everything at once.
+    """
+    if sum(map(_reads_state, conditions)) <= 1 or not declares_status(side):
+        return True
+    return not any(_is_polled(each) or may_be_status(each) for each in m.walk(tuple(conditions)))
 
 
 def own_expressions(part: m.Part) -> Iterator[m.Expression]:
@@ -114,7 +143,7 @@ def is_floating(side: Revision, statement: m.Statement) -> bool:
     """Return whether a statement can change places with the neighbours for which this holds."""
     if isinstance(statement, m.Expect):
         # The final reads of a property wait for the adjacent checks, whatever their order is.
-        slow = slow_parts(side.declarations.get, statement)
+        slow = slow_parts(side.declarations.get, statement, has_status=declares_status(side))
         return all(isinstance(each, m.ExpectHistory) for each in slow)
     return isinstance(statement, m.At | m.Always | m.Never | m.Mark)
 

@@ -20,7 +20,7 @@ from planc.tools.diff.normalization.canonical_form import (
 )
 from planc.tools.diff.normalization.model_fields import has_only, ranked_fields
 from planc.tools.diff.normalization.named_values import Line, renumbered, with_values_in_place
-from planc.tools.diff.normalization.side_effects import is_floating
+from planc.tools.diff.normalization.side_effects import can_split, is_floating
 from planc.tools.diff.revisions.revision_snapshot import Revision
 
 _MOST_ROUNDS = 1000
@@ -38,7 +38,9 @@ def expand_alike(
 ) -> bool:
     """Return whether two sequences differ only in what one of them has written out."""
     kinds = (m.FaultUse, m.For, m.RepeatTimes, m.Bind)
-    if not (old and new and any(isinstance(e, kinds) or _conjuncts(e) for e in (*old, *new))):
+    if not (
+        old and new and any(isinstance(e, kinds) or _conjuncts(differ.new, e) for e in (*old, *new))
+    ):
         return False
     before = _Expansion(differ.old).expanded(tuple(old), scope.old, is_concurrent=is_concurrent)
     after = _Expansion(differ.new).expanded(tuple(new), scope.new, is_concurrent=is_concurrent)
@@ -99,7 +101,7 @@ class _Expansion(Canonicalizer):
             is_known = has_only(statement, f"{ranked_fields(statement)} value")
             if is_known and isinstance(statement, m.FaultUse) and self._may_add(1):
                 yield from self._called(statement, env)
-            elif conjuncts := _conjuncts(statement):
+            elif conjuncts := _conjuncts(self.side, statement):
                 yield from self._lines(conjuncts, env)
             elif is_known and (rounds := self._rounds(statement, env)) is not None:
                 for inner, names in rounds:
@@ -176,13 +178,13 @@ class _Expansion(Canonicalizer):
         return True
 
 
-def _conjuncts(statement: m.Statement) -> tuple[m.Statement, ...]:
+def _conjuncts(side: Revision, statement: m.Statement) -> tuple[m.Statement, ...]:
     """Return the lines that together require what `expect a and b` does, or none."""
     match statement:
         case m.Expect(
             xfail="",
             expectation=m.ExpectCondition(condition=m.Operator(op="and", operands=parts)) as whole,
-        ):
+        ) if can_split(side, parts):
             return tuple(statement.changed(expectation=whole.changed(condition=e)) for e in parts)
     return ()
 
