@@ -263,6 +263,27 @@ def test_healthy_shards_are_served_while_a_primary_is_silent(
     assert asyncio.run(run()) == [c, a, (Outcome.UNKNOWN, "n0"), c, a, c, (Outcome.OK, "n0")]
 
 
+def test_many_slow_slot_maps_leave_time_for_the_command() -> None:
+    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        with closing(writer):
+            while request := await reader.read(4096):
+                if b"SLOTS" not in request:
+                    writer.write(b"+OK\r\n")
+
+    async def run() -> Outcome:
+        loop_clock.ignore_stalls()
+        async with await asyncio.start_server(serve, HOST, 0) as server:
+            nodes = [Endpoint(f"n{n}", HOST, server.sockets[0].getsockname()[1]) for n in range(12)]
+            transport = partial(RedisTransport, cluster=True)
+            spec = ClientSpec("kv", "redis", {"any": ANY}, timeout=3.0, transport=transport)
+            client = connect(spec, nodes, clock=loop_clock.now, rng=random.Random(1))
+            reply = await client.invoke("any", (("SET", "a", 1),))
+            await client.close()
+            return reply.outcome
+
+    assert asyncio.run(run()) is Outcome.OK
+
+
 def test_a_node_that_reports_clusterdown_is_avoided_and_keeps_its_error(cluster: Cluster) -> None:
     async def run(ports: list[int]) -> Any:
         nodes = [Endpoint(f"n{n}", HOST, port) for n, port in enumerate(ports)]

@@ -54,6 +54,8 @@ _MAX_REDIRECTS = 5
 """Nodes that disagree about a slot redirect in a circle; the client then pauses and retries."""
 _MAP_SHARE = 0.1
 """The share of the timeout that one node may take to return the slot map."""
+_MAP_ATTEMPTS = 5
+"""On a busy host every node misses that share, and the command still needs time of its own."""
 _ASKING = encode_command(("ASKING",))
 _READONLY = encode_command(("READONLY",))
 _CLUSTER_SLOTS = encode_command(("CLUSTER", "SLOTS"))
@@ -275,7 +277,8 @@ class RedisTransport:
     async def _discover(self, start: Endpoint) -> None:
         """Read the slot map from the first node that answers in time."""
         self._needs_map = False
-        for node in sorted(self._slots.nodes, key=lambda each: each.node != start.node):
+        nodes = sorted(self._slots.nodes, key=lambda each: each.node != start.node)
+        for node in nodes[:_MAP_ATTEMPTS]:
             if await self._read_map(node):
                 return
 
