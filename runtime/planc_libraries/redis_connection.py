@@ -49,7 +49,7 @@ class Connection:
     async def fields(self, *words: object) -> dict[str, str]:
         """Return the `name:value` lines of a reply, such as that of INFO."""
         lines = str(await self.command(*words)).splitlines()
-        return {name: value for name, _, value in (line.partition(":") for line in lines)}
+        return dict(line.split(":", 1) for line in lines if ":" in line)
 
     def close(self) -> None:
         self._writer.close()

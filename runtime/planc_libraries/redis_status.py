@@ -1,8 +1,13 @@
 """Readiness and status probes for Redis servers, sentinels and cluster nodes."""
 
+import json
+import re
 from typing import Any
 
 from planc_libraries.redis_connection import probe
+
+_NUMBER = re.compile(r"-?(0|[1-9]\d*)(\.\d+)?", re.ASCII)
+"""An id that consists of zeros stays a string, and so does a version with three parts."""
 
 
 async def ready(node: Any) -> bool:
@@ -15,24 +20,25 @@ async def ready(node: Any) -> bool:
 
 
 async def server(node: Any) -> dict[str, Any]:
-    """Return the role of a server, its primary and its replication progress."""
+    """Return the fields of INFO, with a server's role, its primary and its replication progress."""
     async with probe(node) as connection:
-        return _replication(await connection.fields("INFO", "replication"))
+        return _server(await connection.fields("INFO"))
 
 
 async def shard(node: Any) -> dict[str, Any]:
     """Return the status of a server, and its view of the Redis Cluster."""
     async with probe(node) as connection:
-        replication = _replication(await connection.fields("INFO", "replication"))
-        cluster = await connection.fields("CLUSTER", "INFO")
+        info = await connection.fields("INFO")
+        cluster = _with_numbers(await connection.fields("CLUSTER", "INFO"))
         own_id, slots = _own_entry(await connection.command("CLUSTER", "NODES"))
     return {
-        **replication,
+        **cluster,
+        **_server(info),
         "id": own_id,
         "slots": slots,
         "state": cluster["cluster_state"],
-        "nodes": int(cluster["cluster_known_nodes"]),
-        "epoch": int(cluster["cluster_current_epoch"]),
+        "nodes": cluster["cluster_known_nodes"],
+        "epoch": cluster["cluster_current_epoch"],
     }
 
 
@@ -58,9 +64,14 @@ def _own_entry(nodes: str) -> tuple[str, list[list[int]]]:
     return own[0], [[int(each[0]), int(each[-1])] for each in ranges]
 
 
-def _replication(info: dict[str, str]) -> dict[str, Any]:
+def _with_numbers(fields: dict[str, str]) -> dict[str, Any]:
+    return {k: json.loads(v) if _NUMBER.fullmatch(v) else v for k, v in fields.items()}
+
+
+def _server(info: dict[str, str]) -> dict[str, Any]:
     primary = info["role"] == "master"
     return {
+        **_with_numbers(info),
         "role": "primary" if primary else "replica",
         "follows": None if primary else info["master_host"],
         "linked": not primary and info["master_link_status"] == "up",

@@ -19,6 +19,8 @@ cluster store {
 scenario "a slot moves" {
   expect store.status.slots == [[[0, 8191]], [[8192, 16383]]]
   expect call shard_admin.execute(["CLUSTER", "MYID"]) on n2 has value == n2.status.id
+  expect n2.status.cluster_my_epoch == 2 and n2.status.used_memory > 0
+  expect n2.status.role == "primary" and n2.status.redis_mode == "cluster"
   call shard_admin.execute(["MSET", "aga", "1", "{{aga}}2", "2"]) on n1
   move_slot("aga", n1, n2)
   eventually within 20s n1.status.slots == [[0, 608], [610, 8191]]
