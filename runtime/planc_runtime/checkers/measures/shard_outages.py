@@ -95,6 +95,10 @@ class _Suspicion:
         return first >= self._clean_run
 
     def _looks_dead(self, period: Sequence[Operation]) -> bool:
+        # The errors of a node that serves nothing say nothing about their keys.
+        serving = {None, *(each.node for each in period if each.served)}
+        if not (period := [each for each in period if _place(each) in serving]):
+            return False
         share = sum(not each.served for each in period) / len(period)
         # A shard may have half as many keys as the average node.
         if share < 1 / (2 * self.nodes) or self._relapses(period) < _FEWEST_RELAPSES:
@@ -106,16 +110,13 @@ class _Suspicion:
         return sum(odds_of_outage(not each.served, share) for each in repeats) >= 0
 
     def _relapses(self, period: Sequence[Operation]) -> int:
-        """Count the errors of nodes that have served since an earlier error, under the same faults.
-
-        What all nodes have refused counts for the cluster.
-        """
+        """Count the errors of nodes that have served since an error under the same faults."""
         changes = sorted(at for e in self.timeline.faults for at in (e.start, e.end or inf))
         count = 0
         for _, phase in groupby(period, lambda each: bisect_right(changes, each.intended)):
             serving: set[str | None] = set()
             for each in dropwhile(lambda each: each.served, phase):
-                place = None if REFUSED_BY_ALL in each.extra else each.node
+                place = _place(each)
                 if each.served:
                     serving |= {place, None}
                 elif place in serving:
@@ -139,3 +140,8 @@ class _Suspicion:
         )
         is_open = len(self.sent) - last <= self._clean_run
         return Outage(start, end, start, (), is_open, failed.f, has_errors=True, doubt=doubt)
+
+
+def _place(request: Operation) -> str | None:
+    """What all nodes have refused counts for the cluster, and not for the last of them."""
+    return None if REFUSED_BY_ALL in request.extra else request.node
