@@ -4,7 +4,7 @@ from collections.abc import Container, Iterable, Iterator
 from dataclasses import replace
 
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.operation_kinds import ATTEMPTS, REFERRED
+from planc_runtime.history.operation_kinds import ATTEMPTS, FAILED_EARLIER, REFERRED
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 
@@ -15,7 +15,7 @@ def at_nodes(operations: Iterable[Operation], nodes: Container[str]) -> Iterator
     An error thus counts at each node that gave it. A redirect is no error.
     """
     for each in operations:
-        if each.display_node in nodes:
+        if each.display_node in nodes and FAILED_EARLIER not in each.extra:
             yield each
         elif ATTEMPTS in each.extra:
             errors = (error for error in _errors_before(each) if error.display_node in nodes)

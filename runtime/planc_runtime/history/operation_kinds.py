@@ -47,6 +47,8 @@ ATTEMPTS = "attempts"
 """The refusals that a request got before its last attempt, by node and reply class."""
 REFERRED = "referred"
 """True for such a refusal if it only said that another node is responsible."""
+FAILED_EARLIER = "failed_earlier"
+"""True if the cause of a request's failure is among its attempts, and not at its last node."""
 REFUSED_BY_ALL = "refused_by_all"
 """True for a request that planc tried again after every node had refused it."""
 RETRY_MARKS = (REJECTED_SESSION, REFUSED_BY_ALL)

@@ -22,6 +22,7 @@ service server {{
   {roles}
 }}
 cluster store {{ nodes {nodes} of server }}
+{routers}
 client kv {{
   read(k)     GET "/kv/{{k}}" returns json.value
   write(k, v) PUT "/kv/{{k}}" json v
@@ -30,7 +31,7 @@ client kv {{
   {route}
   timeout 200ms
 }}
-workload traffic on store {{
+workload traffic on {target} {{
   client  kv
   clients 6
   rate    40/s
@@ -43,7 +44,7 @@ scenario "case" {{
 USUAL = {
     "shards": 3, "nodes": 3, "others": "redirect", "durable": "true", "copies": "true",
     "disowns": "", "fails_over": "false", "keys": 12,
-    "roles": "", "local_read": "", "owners": "", "route": "",
+    "roles": "", "local_read": "", "owners": "", "route": "", "routers": "", "target": "store",
 }  # fmt: skip
 
 

@@ -8,3 +8,15 @@ FAILS_OVER = {"fails_over": "true"}
 ANYWHERE, FORWARDS = {"others": "serve"}, {"others": "forward"}
 IN_MEMORY = {"durable": "false"}
 MANY_KEYS = {"keys": 100_000}
+BEHIND_ROUTERS = {
+    "target": "front",
+    "routers": """service router {
+  python "sharded_store:route"
+  ports  http 8000
+  env    STORE = n1.ip
+}
+cluster front {
+  nodes 2 of router as r
+  depends on store
+}""",
+}

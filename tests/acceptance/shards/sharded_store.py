@@ -6,6 +6,8 @@ any other node does with a request: `redirect`, `disown`, `refuse`, `forward` or
 
 import asyncio
 import json
+import os
+from types import SimpleNamespace
 
 
 class Store:
@@ -84,6 +86,16 @@ class Store:
             writer.close()
 
 
+class Router(Store):
+    """A proxy in another cluster, which has no copy of its own."""
+
+    async def answer(self, method, path, body):
+        if path.startswith("/local/"):
+            return 200, "", None
+        code, value = await send(SimpleNamespace(ip=os.environ["STORE"]), method, path, body)
+        return code, "", value
+
+
 async def body_of(head, reader):
     size = head.lower().partition("content-length:")[2].partition("\r")[0]
     return await reader.readexactly(int(size or 0))
@@ -104,4 +116,9 @@ async def send(peer, method, path, body=b""):
 
 async def main(node):
     server = await asyncio.start_server(Store(node).serve, node.ip, 8000)
+    await server.serve_forever()
+
+
+async def route(node):
+    server = await asyncio.start_server(Router(node).serve, node.ip, 8000)
     await server.serve_forever()

@@ -4,6 +4,7 @@ import pytest
 
 from .settings import (
     ANYWHERE,
+    BEHIND_ROUTERS,
     DECLARED,
     FAILS_OVER,
     FORWARDS,
@@ -24,6 +25,8 @@ OUTAGE = "run traffic for 6s { at 1s crash n1 for 4s }\n"
 RECOVERY = f"{OUTAGE}expect recovery after each fault < 2s"
 DOWNTIME = f"{OUTAGE}expect downtime < 2s"
 MAJORITY = f"always majority_serves(store, 2s)\n{OUTAGE}"
+HEALED = """always majority_serves(store, 2s)
+run traffic for 8s { at 1s { stop n1; wait 1200ms; heal } }""".replace("; ", "\n")
 NOTHING_LOST, LINEARIZABLE = (
     "expect no acknowledged write is lost",
     "expect history is linearizable",
@@ -60,6 +63,14 @@ OUTAGES = {
     "a paused shard that no node names": (
         {"others": "disown", "keys": 3}, MAJORITY.replace("crash", "pause"), "failed", "",
     ),
+    "a heal waits for the shard": (PROXIED, HEALED, "failed", "was acknowledged for"),
+    "a heal after its failover": (PROXIED | LEADERS, HEALED, "passed", ""),
+    "shards that only disown its keys": (
+        {"others": "disown"}, OUTAGE + "expect availability on [n2, n3] >= 99%", "passed", "",
+    ),
+    "the shard that they disown": (
+        {"others": "disown"}, OUTAGE + "expect availability on n1 >= 90%", "failed", "",
+    ),
     "a majority with all keys": (ANYWHERE, MAJORITY, "passed", ""),
     "the other shards": ({}, OUTAGE + "expect availability on [n2, n3] >= 99%", "passed", ""),
     "a node that its clients leave": (
@@ -76,6 +87,13 @@ REPLICAS = {
     ),
     "an owner that disowns all keys": (
         COPIES | PROXIED | {"disowns": "n3"}, LOAD, "inconclusive", "n3 failed final reads",
+    ),
+    "replicas behind routers": (COPIES | PROXIED | BEHIND_ROUTERS, LOAD, "passed", ""),
+    "empty replicas behind routers": (
+        COPIES | PROXIED | BEHIND_ROUTERS | {"copies": "false"}, LOAD, "failed", "store.n",
+    ),
+    "no local read behind routers": (
+        REPLICATED | PROXIED | BEHIND_ROUTERS, LOAD, "passed", "nodes of store was not checked",
     ),
     "equal replicas": (COPIES, EQUAL, "passed", ""),
     "unequal replicas": (COPIES | PROXIED | {"copies": "false"}, EQUAL, "failed", ""),

@@ -1,6 +1,6 @@
 """Record of the attempts that an operation has made before its last one."""
 
-from planc_runtime.history.operation_kinds import ATTEMPTS, REFERRED, REFUSED_BY_ALL
+from planc_runtime.history.operation_kinds import ATTEMPTS, FAILED_EARLIER, REFERRED, REFUSED_BY_ALL
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import ReplyClass
 
@@ -16,8 +16,13 @@ class Attempts:
     def add(self, refusal: Reply, sent: float, *, is_referral: bool = False) -> None:
         self._times.setdefault((refusal.node, refusal.reply_class, is_referral), []).append(sent)
 
-    def note_in(self, reply: Reply) -> None:
-        """Add them to the last reply. Equal ones share an entry, since there may be hundreds."""
+    def note_in(self, reply: Reply, *, is_blameless: bool = False) -> None:
+        """Add them to the last reply. Equal ones share an entry, since there may be hundreds.
+
+        `is_blameless` says that its node has only named another one, or was given too little time.
+        """
+        if is_blameless and not all(is_referral for _, _, is_referral in self._times):
+            reply.extra = {**(reply.extra or {}), FAILED_EARLIER: True}
         entries = [
             {"node": node, "reply_class": found.value, "count": len(times), "invoked": times[0]}
             | ({REFERRED: True} if is_referral else {})

@@ -229,7 +229,8 @@ class RoutedConnection:
                 await asyncio.sleep(PAUSE)
         if cause is not None and self._says_nothing(last):
             last = cause
-        attempts.note_in(last)
+        is_hurried = last.reply_class in LATE and deadline - began < self.seconds / 2
+        attempts.note_in(last, is_blameless=is_hurried or (can_retry and self._misdirected(last)))
         last.was_redirected = is_referral or last.node != endpoint.node
         return self._noted(last, operation_spec, scope, endpoint)
 

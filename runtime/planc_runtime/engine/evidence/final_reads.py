@@ -14,7 +14,7 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counter_bounds import COUNTS
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.engine.clients.answers import is_read_only
-from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
 from planc_runtime.engine.clients.routes import Route, nodes_of_loads
 from planc_runtime.engine.evidence.key_reader import (
@@ -48,7 +48,7 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.declarations.entities import Client, Workload
 from planc_vocabulary.additions import Added
-from planc_vocabulary.operation_verbs import STEPS
+from planc_vocabulary.operation_verbs import LOCAL_READ, OWNERS, STEPS
 lazy from planc_runtime.engine.evidence.refusing_followers import leader_if_followers_refuse
 lazy from planc_runtime.engine.evidence.replica_reads import ReplicaReads
 
@@ -132,8 +132,35 @@ class FinalReads:
         return bool(own) and all(is_read_only(workload.client, each) for each in own)
 
     async def _read_each_replica(self, reader: KeyReader, reference: Sequence[Recorded]) -> None:
-        if len(reader.endpoints) < 2:
+        cluster, behind = reader.cluster_tag.name or "", list[str]()
+        if OWNERS in reader.client.operations:
+            keys = [each.key for each in reference if isinstance(each.key, str | int)]
+            behind = await self.lookups().ownership.clusters_behind(cluster, keys)
+        if len(reader.endpoints) > 1:
+            await self._compare_replicas(replace(reader, is_of_routers=bool(behind)), reference)
+        for each in behind:
+            await self._read_behind(reader, each, reference)
+
+    async def _read_behind(
+        self, routers: KeyReader, cluster: str, reference: Sequence[Recorded]
+    ) -> None:
+        """Ask the owners in another cluster for their copies. They count as the routers' data."""
+        client, nodes = routers.client, self.client_factory.topology.nodes_of(cluster)
+        if routers.local_read is None or not served_by(client, nodes):
+            self.recorder.remark(
+                f"the data of the single nodes of {cluster} was not checked, because the client "
+                f"{client.name} has no `{LOCAL_READ}` for their port"
+            )
             return
+        reader = self._reader_on(cluster, client, History(), routers.stream)
+        via = routers.cluster_tag.name or ""
+        await self._compare_replicas(replace(reader, is_sharded=True, routers=via), reference)
+        for read in reader.history:
+            own = replace(read, node=read.display_node, cluster=via, displays_cluster=False)
+            own.ended = -1
+            routers.history.end(routers.history.begin(own))
+
+    async def _compare_replicas(self, reader: KeyReader, reference: Sequence[Recorded]) -> None:
         faults = [each.record for each in self.faults.all]
         replicas = ReplicaReads(reader, faults, self.phases, self.lookups().ownership)
         report = await replicas.compare_with(reference)

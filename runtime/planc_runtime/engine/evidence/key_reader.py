@@ -113,6 +113,10 @@ class KeyReader:
     workload: str
     """The workload whose keys it reads, or an empty string for those of calls."""
     is_sharded: bool = False
+    is_of_routers: bool = False
+    """True if its nodes only pass requests on to another cluster, and so have no own copy."""
+    routers: str = ""
+    """The cluster through which the client reaches its nodes, if that is another one."""
     referred: dict[str | None, set[Hashable]] = field(default_factory=dict)
     """For each node, the keys for which it has answered that another node is responsible."""
 
@@ -127,7 +131,7 @@ class KeyReader:
 
     @property
     def local_read(self) -> Operation | None:
-        return local_read_of(self.client, self.read_operation)
+        return None if self.is_of_routers else local_read_of(self.client, self.read_operation)
 
     @property
     def has_separate_local_read(self) -> bool:
@@ -149,8 +153,8 @@ class KeyReader:
         plain = [args[0] for args in keys if args and isinstance(args[0], str | int)]
         if not plain or len(plain) < len(keys):
             return None
-        nodes = [each.node for each in self.endpoints]
-        due = await ownership.keys_at(self.cluster_tag.name or "", nodes, plain)
+        names = {each.node: self.cluster_tag.display_name(each.node) for each in self.endpoints}
+        due = await ownership.keys_at(self.routers or self.cluster_tag.name or "", names, plain)
         return None if due is None else {e: [(key,) for key in own] for e, own in due.items()}
 
     @property

@@ -212,7 +212,8 @@ class ReplicaReads:
                 f"the data of {', '.join(silent)} was not checked, because the final reads there "
                 "were refused or redirected"
             )
-        if len(nodes) - len(silent) > 1 and not (self.reader.local_read or self._asks_for_copies):
+        has_copies = self.reader.local_read or self._asks_for_copies or self.reader.is_of_routers
+        if len(nodes) - len(silent) > 1 and not has_copies:
             self._report.remarks.append(
                 "a node that forwards reads to another was not checked, because the client "
                 f"{self.reader.client.name} has no `{LOCAL_READ}`"

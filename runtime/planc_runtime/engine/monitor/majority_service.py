@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from itertools import takewhile
 from math import inf
 
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -138,9 +139,20 @@ class MajorityService:
                 return
             self._update()
             absence = self._absence
-            if absence is None or absence.is_decided or absence.served_at >= due - _RECENT:
+            if absence is None or absence.is_decided:
+                return
+            if absence.served_at >= due - _RECENT and not self._may_lack_shard(absence):
                 return
             await asyncio.sleep(_POLL)
+
+    def _may_lack_shard(self, absence: _Absence) -> bool:
+        """The changes of one shard say nothing about another, until none has failed for a while."""
+        recent = self._phases.now() - _RECENT
+        if not self._record.shards or recent > absence.began + self._bound + _RECENT:
+            return False
+        ended = takewhile(lambda e: (e.completed or inf) >= recent, reversed(absence.changes))
+        hangs = any(each.invoked < recent for each in self._in_flight)
+        return absence.began > recent or hangs or not all(each.served for each in ended)
 
     def _update(self) -> None:
         now = self._phases.now()

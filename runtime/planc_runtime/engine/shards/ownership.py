@@ -1,7 +1,7 @@
 """The one place that knows which nodes own a key. It notes in the record all that it learns."""
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from string import ascii_lowercase, digits
 
@@ -85,11 +85,13 @@ class Ownership:
         return {name: shard for name, shard in found.items() if shard}
 
     async def keys_at(
-        self, cluster: str, nodes: Sequence[str], keys: Sequence[Key]
+        self, cluster: str, names: Mapping[str, str], keys: Sequence[Key]
     ) -> dict[str, list[Key]] | None:
-        """Return the keys that each of some nodes must have, or None if they form no shards."""
-        owners, tag = await self.learn(cluster, keys), self.factory.topology.tag_of(cluster)
-        names = {node: tag.display_name(node) for node in nodes}
+        """Return the keys that each of some nodes must have, or None if they form no shards.
+
+        `names` has the display name of each node.
+        """
+        owners = await self.learn(cluster, keys)
         if not owners or self.known.members.isdisjoint(names.values()):
             return None
         # A node that redirects every key may be a replica that has lost them all.
@@ -100,6 +102,14 @@ class Ownership:
             else list(keys)
             for node, name in names.items()
         }
+
+    async def clusters_behind(self, cluster: str, keys: Sequence[Key]) -> list[str]:
+        """Return the other clusters whose nodes own the keys that a cluster of routers serves."""
+        if not self._is_declared(cluster):
+            return []
+        await self.learn(cluster, keys)
+        owners = {node.cluster for shard in self.shards(cluster) for node in shard}
+        return sorted(owners - {cluster})
 
     def shards(self, cluster: str) -> set[frozenset[ClusterNode]]:
         """Return the nodes of each shard that a survey has found."""

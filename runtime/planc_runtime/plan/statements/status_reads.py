@@ -80,6 +80,8 @@ def _reads_status(expr: Expr) -> bool:
     match expr:
         case Field(key=str("status" | "role") | NamedValue(known=str("status" | "role"))):
             return True
+        case Field(owner=OneNode() | NamedNode() | NamedValue(known=NodeSet()), key=Expr() as key):
+            return not isinstance(key, NamedValue)  # A computed name may be either of those.
         case Call(name="role"):
             return True
     return False

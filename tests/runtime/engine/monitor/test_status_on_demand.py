@@ -72,6 +72,7 @@ def test_a_check_that_reads_no_status_polls_none(tmp_path: Path) -> None:
         "n2.status.bumps",
         'status(first(["n2", 1])).bumps',
         "n2[word].bumps",
+        "n2[words[0]].bumps",
         'first([node(name).status.bumps for name in ["n2"]])',
         'first([each.status.bumps for each in [node(name) for name in ["n2"]]])',
     ],
@@ -79,6 +80,7 @@ def test_a_check_that_reads_no_status_polls_none(tmp_path: Path) -> None:
 def test_a_line_sees_the_present_status(tmp_path: Path, reading: str) -> None:
     body = f"""
     let word = "status"
+    let words = [word]
     wait 300ms
     call api.bump() on n2
     expect {reading} == 1
