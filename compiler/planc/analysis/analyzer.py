@@ -249,7 +249,7 @@ class Analyzer:
             self.check_units(map(self.resolver.names.model, own))
             check_serial_rounds(self.problems, file.tree)
 
-    def check_units(self, roots: Iterable[m.Part | None]) -> None:
+    def check_units(self, roots: Iterable[m.Item | None]) -> None:
         check_units(self.problems, roots, self.resolver.names.model, self.resolver.required_types)
 
     def check_extension_cycle(self, extension: Symbol) -> None:

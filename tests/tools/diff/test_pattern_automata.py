@@ -41,7 +41,9 @@ def test_the_witnesses_have_every_combination_of_matches():
             assert tuple(matches(each, text) for each in patterns) == combination(patterns, text)
 
 
-@pytest.mark.parametrize("text", [r"(a)\1", "a(?=b)", r"\bok", "a++", "[[:alpha:]]", "a{9999}", "(?a:a)"])
+@pytest.mark.parametrize(
+    "text", [r"(a)\1", "a(?=b)", r"\bok", "a++", "[[:alpha:]]", "a{9999}", "(?a:a)"]
+)
 def test_a_pattern_without_an_automaton_gives_no_witnesses(text):
     assert not has_automaton((text, 0))
     assert witnesses([(text, 0), ("a", 0)]) is None
