@@ -29,7 +29,7 @@ def test_events_keep_them(tmp_path: Path) -> None:
     log.add("mark", name=HALF)
     log.close()
     [line] = (tmp_path / "events.jsonl").read_text("utf-8").splitlines()
-    assert json.loads(line) == {"t": 1.0, "kind": "mark", "name": HALF, "version": 2}
+    assert json.loads(line) == {"t": 1.0, "kind": "mark", "name": HALF, "version": 3}
 
 
 def test_a_summary_escapes_them_in_every_field(tmp_path: Path) -> None:
