@@ -128,6 +128,10 @@ class SyntaxPrinter:
                 return f'"{"".join(map(self._text_part, parts))}"'
             case n.ListLiteral(items=items, bare=is_bare):
                 return self._list(items) if is_bare else f"[{self._list(items)}]"
+            case n.SplicedList(items=spliced):
+                return f"[{', '.join(map(text, spliced))}]"
+            case n.Starred():
+                return f"*{self._operand(node.value, _RANGE)}"
             case n.Record(fields=pairs):
                 inside = ", ".join(f"{self._key(key)}: {text(each)}" for key, each in pairs)
                 return f"{{ {inside} }}" if pairs else "{}"

@@ -7,7 +7,7 @@ import time
 from reference import Service, Status
 
 SLOW = 0.3
-LAG = 0.9
+LAG = 0.4
 STATUS_TIME = 0.6
 JAM = 140
 MOST_KEYS = 160
