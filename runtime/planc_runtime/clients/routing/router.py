@@ -31,6 +31,7 @@ from planc_runtime.clients.transport import (
     WaitingTransport,
 )
 from planc_runtime.interfaces.client import FastSender, OperationObserver, Reply
+from planc_runtime.interfaces.exchange import Origin
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import LATE, ReplyClass
 from planc_runtime.plan.values.cell_texts import named_arguments
@@ -215,6 +216,9 @@ class RoutedConnection:
                 previous = last, began
                 for cause in self._retrying.take_errors() if self._retrying else ():
                     attempts.add(cause, began)
+                    # If the others point back to it, a load's wait would hold up their shards.
+                    if self._spec.origin is Origin.LOAD and self._misdirected(last):
+                        can_retry = False
                 if self._spec.passed_on is not None and (can_retry or last.node != endpoint.node):
                     self._spec.passed_on.add((endpoint.node, round(self._clock(), 1)))
             if last.reply_class is ReplyClass.LOGIN_FAILED:
@@ -230,7 +234,7 @@ class RoutedConnection:
         if cause is not None and self._says_nothing(last):
             last = cause
         is_hurried = last.reply_class in LATE and deadline - began < self.seconds / 2
-        attempts.note_in(last, is_blameless=is_hurried or (can_retry and self._misdirected(last)))
+        attempts.note_in(last, is_blameless=is_hurried or self._misdirected(last))
         last.was_redirected = is_referral or last.node != endpoint.node
         return self._noted(last, operation_spec, scope, endpoint)
 
