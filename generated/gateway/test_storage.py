@@ -179,3 +179,7 @@ async def test_every_access_is_in_the_audit_log_in_order_even_after_a(
     # > expect python "audits:complete"(history, entries)
     # facts: check, expectation, history, python
     await s.expect(planc.python("audits:complete", planc.history(), entries))
+
+    # > expect error rate of intrude == 100%
+    # facts: expectation, measure=error rate, failing=*/intrude
+    await s.expect(planc.error_rate(of="intrude") == planc.quantity("100%"))
