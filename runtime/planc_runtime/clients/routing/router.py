@@ -213,6 +213,8 @@ class RoutedConnection:
                     attempts.add(*previous, is_referral=is_referral)
                 began = self._clock()
                 last, can_retry = await self._try_node(endpoint, operation_spec, scope, deadline)
+                if previous is None:
+                    first_began = began
                 previous = last, began
                 for cause in self._retrying.take_errors() if self._retrying else ():
                     attempts.add(cause, began)
@@ -233,7 +235,7 @@ class RoutedConnection:
                 await asyncio.sleep(PAUSE)
         if cause is not None and self._says_nothing(last):
             last = cause
-        is_hurried = last.reply_class in LATE and deadline - began < self.seconds / 2
+        is_hurried = last.reply_class in LATE and deadline - began < began - first_began
         attempts.note_in(last, is_blameless=is_hurried or self._misdirected(last))
         last.was_redirected = is_referral or last.node != endpoint.node
         return self._noted(last, operation_spec, scope, endpoint)
