@@ -1,19 +1,25 @@
-"""Table of the built-in faults, with the syntax and properties of each.
+"""Table of the built-in faults, with one row for each.
 
-A row determines the fault's grammar rule, its syntax node, its comparison in `planc diff`, its text
-in reports, the capability that a backend needs, and its traits. Code that treats several faults
-alike uses the sets below the table, so that a new row needs no other edit to join them. The effects
-are implemented in `planc_runtime.faults` and in the backends.
+A row determines the fault's syntax node, its text in reports, its support on each backend, and how
+`planc lint`, `planc diff` and `planc hunt` treat it. Code that treats several faults alike uses the
+sets below the table, so that a new row needs no other edit to join them. `planc_runtime.faults` and
+the backends only apply it.
 """
 
-import re
-from collections.abc import Callable, Collection
-from dataclasses import dataclass
-from enum import Flag, auto
-from typing import Literal
+from collections.abc import Collection
 
-Amount = Literal["duration", "percent", "bandwidth", "number", "size", "signal", "hook", "outcome"]
-Family = Literal["node", "pod", "link", "clock", "disk", "resources", "names", "byzantine"]
+from planc_vocabulary.fault_definition import (
+    Calls,
+    EffectCounter,
+    Family,
+    FaultDefinition,
+    Hunted,
+    Trait,
+    approximate,
+    exact,
+    impossible,
+    self_evident,
+)
 
 SENDABLE_SIGNALS = ("HUP", "USR1", "USR2", "WINCH")
 """The signals that `send` accepts. Programs usually handle them and keep running."""
@@ -23,239 +29,385 @@ HOOKED_FAULTS = ("crash", "stop", "restart", "pause")
 """The faults that a hook of the same name implements on the backend `external`."""
 ON_PORT = "on_port"
 """The capability to limit a link fault to one port. The fault's own capability is needed too."""
-_SLOT = re.compile(r"\{(\w+)\}")
-_PART = re.compile(r"\[(?P<optional>.*?)\] ?|\{(?P<slot>\w+)\}")
-_LETTERS = {
-    "nodes": "T", "links": "LINKS", "pattern": "S", "delay": "D", "period": "D", "share": "P%",
-    "rate": "R", "size": "SIZE", "count": "N", "signal": "SIGNAL", "hook": "HOOK",
+
+_NODE_EXITED = self_evident("the node has exited")
+_POD_IS_GONE = self_evident("the pod is gone")
+_CHUNKS = "the mode `redirect` counts chunks of TCP streams"
+_IN_THE_SWITCH = exact("applied to frames in the switch")
+_GIVES_UP = exact("the client gives up as it does after a timeout")
+_CLOCK_READS = EffectCounter(
+    "reads of the wall clock",
+    "reads of the clock are counted only on `sim`, because real programs need no system call for "
+    "them; elsewhere, a program that never reads its clock is not affected, and the scenario can "
+    "pass",
+)
+_WALL_CLOCK = exact("the wall clock of the host")
+_VDSO = exact(
+    "the vDSO is patched in the memory of each process",
+    "only the wall clock changes, and only on x86-64; a program that a node executes later gets "
+    "the change within a quarter of a second",
+)
+_NOT_INTERCEPTED = "a write with O_SYNC makes the fault indeterminate; io_uring is refused"
+_SEEDED_FLIPS = exact("bits of the files are flipped at positions derived from the seed")
+
+FAULTS: dict[str, FaultDefinition] = {
+    row.kind: row
+    for row in [
+        FaultDefinition(
+            "crash", "crash {nodes}", "node", "crash", function=True,
+            traits=Trait.TAKES_DOWN | Trait.KILLS,
+            milder="stop restart pause upgrade signal crash_child", title="a crash",
+            hunted=Hunted.IN_SCHEDULES | Hunted.AT_POINTS, advisory="crash",
+            effect=_NODE_EXITED,
+            on_sim=exact("tasks, timers and sockets are discarded between two callbacks"),
+            on_local=exact("SIGKILL to all processes of the node"),
+        ),
+        FaultDefinition(
+            "stop", "stop {nodes}", "node", "stop", function=True, traits=Trait.TAKES_DOWN,
+            milder="restart signal", title="a restart",
+            effect=_NODE_EXITED,
+            on_sim=exact("the SIGTERM handler is called, or main is cancelled"),
+            on_local=exact("the service's stop signal, then SIGKILL if it is ignored"),
+        ),
+        FaultDefinition(
+            "restart", "restart {nodes}", "node", "restart", function=True,
+            traits=Trait.TAKES_DOWN | Trait.RESTARTS, milder="signal", title="a restart",
+            hunted=Hunted.IN_SCHEDULES,
+            effect=self_evident("the node runs again"),
+            on_sim=exact("new modules and memory on the same disk"),
+            on_local=exact("a new process on the same data directory"),
+        ),
+        FaultDefinition(
+            "pause", "pause {nodes}", "node", "pause", function=True,
+            traits=Trait.FREEZES | Trait.NEEDS_PROCESS, milder="signal", title="a stall",
+            hunted=Hunted.DELAY,
+            effect=self_evident("the node is frozen"),
+            on_sim=exact("no callback runs, but the simulated kernel keeps receiving data"),
+            on_local=exact("SIGSTOP to all processes of the node"),
+        ),
+        FaultDefinition(
+            "resume", "resume {nodes}", "node", "pause", lasts=False, function=True,
+            traits=Trait.HEALS,
+        ),
+        FaultDefinition(
+            "start", "start {nodes}", "node", "restart", lasts=False, function=True,
+            traits=Trait.HEALS,
+        ),
+        FaultDefinition(
+            "upgrade", "upgrade {nodes} to VERSION", "node", "restart", ends_itself=True,
+            function=True, traits=Trait.ROLLS_OUT,
+        ),
+        FaultDefinition(
+            "roll_back", "roll back {nodes}", "node", "restart", ends_itself=True, function=True,
+            traits=Trait.ROLLS_OUT,
+        ),
+        FaultDefinition(
+            "signal", "send {signal} to {nodes}", "node", "signal", "signal", lasts=False,
+            effect=EffectCounter("", "nothing is counted, because the reaction is up to the node"),
+            on_sim=exact("the node's handler is called, or the signal's default action is taken"),
+            on_local=exact("the signal is sent to the node's main process"),
+        ),
+        FaultDefinition(
+            "crash_child", "crash child of {nodes}", "node", "crash_child", lasts=False,
+            traits=Trait.KILLS | Trait.NEEDS_PROCESS, milder="signal",
+            title="the death of a child process", hunted=Hunted.IN_INCIDENTS,
+            advisory="child-death",
+            effect=self_evident("the process is gone"),
+            on_sim=approximate("a simulated node has no child, so the fault misses its target"),
+            on_local=exact("SIGKILL to the oldest child of the node's server"),
+        ),
+        FaultDefinition("inject_hook", "inject {hook} into {nodes}", "node", HOOKS, "hook"),
+        FaultDefinition(
+            "delete_pod", "delete pod of {nodes}", "pod", "delete_pod", ends_itself=True,
+            effect=_POD_IS_GONE,
+        ),
+        FaultDefinition(
+            "evict", "evict {nodes}", "pod", "evict", ends_itself=True,
+            effect=_POD_IS_GONE,
+        ),
+        FaultDefinition(
+            "drain", "drain node of {nodes}", "pod", "drain",
+            effect=_POD_IS_GONE,
+        ),
+        FaultDefinition(
+            "rollout", "roll out {nodes}", "pod", "rollout", ends_itself=True, function=True,
+            traits=Trait.ROLLS_OUT,
+            effect=self_evident("every pod has been replaced"),
+        ),
+        FaultDefinition(
+            "partition", "partition {nodes} | {nodes}", "link", "partition", function=True,
+            traits=Trait.PARTITIONS,
+            milder="partition_one_way bridge slow drop duplicate reorder limit flap refuse cut",
+            title="a partition", hunted=Hunted.DELAY,
+            effect=EffectCounter("packets that were cut off", _CHUNKS),
+            on_sim=exact("datagrams are dropped, and TCP segments wait for their retransmission"),
+            on_local=exact("frames are dropped in the bridge (nftables)"),
+        ),
+        FaultDefinition(
+            "partition_one_way", "partition {nodes} -> {nodes}", "link", "partition", function=True,
+            traits=Trait.PARTITIONS, title="a partition", hunted=Hunted.DELAY,
+        ),
+        FaultDefinition(
+            "bridge", "bridge through {nodes}", "link", "partition", function=True,
+            traits=Trait.PARTITIONS, title="a partition", hunted=Hunted.DELAY,
+        ),
+        FaultDefinition(
+            "isolate", "isolate {nodes}", "link", "partition", function=True,
+            traits=Trait.PARTITIONS | Trait.NEEDS_PROCESS,
+            milder="partition partition_one_way slow drop duplicate reorder flap refuse cut",
+            title="a partition", hunted=Hunted.DELAY,
+        ),
+        FaultDefinition(
+            "slow", "slow {links} by {delay}", "link", "slow", "duration", spread=True,
+            larger="harder", function=True, traits=Trait.NEEDS_PROCESS, title="a slow network",
+            hunted=Hunted.DELAY,
+            effect=EffectCounter("packets that were late", _CHUNKS),
+            on_sim=exact("packets are delayed in virtual time"),
+            on_local=exact("frames are queued in a user-space switch"),
+        ),
+        FaultDefinition(
+            "drop", "drop {share} on {links}", "link", "drop", "percent", larger="harder",
+            function=True, traits=Trait.NEEDS_PROCESS, milder="duplicate reorder",
+            title="packet loss", hunted=Hunted.DELAY,
+            effect=EffectCounter("packets that were dropped"),
+            on_sim=exact(
+                "datagrams are dropped; a lost TCP segment is delayed by its retransmission",
+            ),
+            on_local=_IN_THE_SWITCH,
+        ),
+        FaultDefinition(
+            "duplicate", "duplicate {share} on {links}", "link", "duplicate", "percent",
+            larger="harder", function=True, traits=Trait.NEEDS_PROCESS, title="duplicated packets",
+            hunted=Hunted.IN_SCHEDULES,
+            effect=EffectCounter("packets that were doubled"),
+            on_sim=exact("datagrams arrive twice; TCP discards duplicates"),
+            on_local=_IN_THE_SWITCH,
+        ),
+        FaultDefinition(
+            "reorder", "reorder {share} on {links}", "link", "reorder", "percent", larger="harder",
+            function=True, traits=Trait.NEEDS_PROCESS, title="reordered packets",
+            hunted=Hunted.IN_SCHEDULES,
+            effect=EffectCounter("packets that were overtaken"),
+            on_sim=exact("datagrams overtake each other; TCP restores the order"),
+            on_local=_IN_THE_SWITCH,
+        ),
+        FaultDefinition(
+            "corrupt", "corrupt {share} on {links}", "link", "corrupt", "percent", larger="harder",
+            function=True, traits=Trait.NEEDS_PROCESS,
+            effect=EffectCounter("packets that were damaged"),
+            on_sim=exact(
+                "one bit of a datagram is flipped; TCP discards and retransmits the segment",
+            ),
+            on_local=exact("one bit of the payload is flipped; the receiver's checksum detects it"),
+        ),
+        FaultDefinition(
+            "limit", "limit {links} to {rate}", "link", "limit", "bandwidth", larger="milder",
+            function=True, traits=Trait.NEEDS_PROCESS,
+            effect=EffectCounter("packets that were queued for a millisecond or longer"),
+            on_sim=exact("packets are queued on the link"),
+            on_local=exact("frames are queued in the switch"),
+        ),
+        FaultDefinition(
+            "flap", "flap {links} every {period}", "link", "partition", "duration", function=True,
+            traits=Trait.NEEDS_PROCESS,
+        ),
+        FaultDefinition(
+            "refuse", "refuse connections to {nodes} [from {nodes}]", "link", "refuse",
+            function=True,
+            effect=EffectCounter("connections that were refused"),
+            on_sim=exact("a SYN gets an RST"),
+            on_local=exact("RST from the target's firewall"),
+        ),
+        FaultDefinition(
+            "cut", "cut connections of {nodes}", "link", "cut", lasts=False, function=True,
+            traits=Trait.RESETS, title="a reset connection", hunted=Hunted.DELAY | Hunted.AT_POINTS,
+            effect=EffectCounter("connection endpoints that were reset"),
+            on_sim=exact("both ends receive an RST"),
+            on_local=exact("both ends are reset (SOCK_DESTROY)"),
+        ),
+        FaultDefinition(
+            "cut_silently", "cut connections of {nodes} silently", "link", "cut_silently",
+            traits=Trait.NEEDS_PROCESS, title="a connection that dies silently",
+            hunted=Hunted.IN_INCIDENTS, advisory="silent-connection",
+            effect=EffectCounter("connections that were lost"),
+            on_sim=exact(
+                "segments are lost, and then the target's end is discarded",
+                "TCP keepalive is not simulated",
+            ),
+            on_local=exact("frames are dropped, and then the target's sockets are destroyed"),
+        ),
+        FaultDefinition(
+            "cut_mid_reply", "cut connections of {nodes} mid reply", "link", "cut_mid_reply",
+            traits=Trait.NEEDS_PROCESS, title="a reply that is cut short",
+            hunted=Hunted.IN_INCIDENTS,
+            effect=EffectCounter("replies that were cut short"),
+            on_sim=exact("a part of the reply is delivered, and then FIN"),
+            on_local=exact("the switch delivers a part of the reply, and then FIN"),
+        ),
+        FaultDefinition(
+            "hang_up", "cut connections of {nodes} mid request", "link", "hang_up",
+            traits=Trait.NEEDS_PROCESS, title="a caller that hangs up", hunted=Hunted.IN_INCIDENTS,
+            effect=EffectCounter("requests whose client hung up"),
+            on_sim=_GIVES_UP,
+            on_local=_GIVES_UP,
+        ),
+        FaultDefinition(
+            "skew", "skew {nodes} by {by}", "clock", "skew", "duration", negative=True,
+            function=True, title="clock skew", hunted=Hunted.IN_SCHEDULES, advisory="clock-skew",
+            effect=_CLOCK_READS,
+            on_sim=_WALL_CLOCK,
+            on_local=_VDSO,
+        ),
+        FaultDefinition(
+            "jump", "jump {nodes} by {by}", "clock", "jump", "duration", negative=True,
+            function=True, milder="drift",
+            effect=_CLOCK_READS,
+            on_sim=_WALL_CLOCK,
+            on_local=_VDSO,
+        ),
+        FaultDefinition(
+            "drift", "drift {nodes} by {by}", "clock", "drift", "percent", negative=True,
+            function=True,
+            effect=EffectCounter(
+                "reads of the clock, and timers that depend on it",
+                _CLOCK_READS.caveat,
+            ),
+            on_sim=exact("the wall clock, the monotonic clock and timers"),
+            on_local=_VDSO,
+        ),
+        FaultDefinition(
+            "fill_disk", "fill disk of {nodes} [with {outcome}]", "disk", "fill_disk", "outcome",
+            optional_amount=True, may_kill=True, function=True, milder="slow_disk",
+            title="a full disk", hunted=Hunted.AT_POINTS, advisory="full-disk",
+            intercepts=Calls.FILES,
+            effect=EffectCounter("writes that were refused"),
+            on_sim=exact("ENOSPC", "only the files that Python code writes are affected"),
+            on_local=exact(
+                "all writes in the data directory are intercepted with seccomp; a write that "
+                "grows a file fails with ENOSPC, and statfs reports no free space",
+            ),
+        ),
+        FaultDefinition(
+            "slow_disk", "slow disk of {nodes} by {by}", "disk", "slow_disk", "duration",
+            spread=True, larger="harder", function=True, traits=Trait.NEEDS_PROCESS,
+            title="a slow disk", hunted=Hunted.DELAY, intercepts=Calls.SYNCS,
+            effect=EffectCounter("syncs that were delayed"),
+            on_sim=exact("fsync takes virtual time"),
+            on_local=exact("sync calls are intercepted with seccomp", _NOT_INTERCEPTED),
+        ),
+        FaultDefinition(
+            "fail_fsync", "fail fsync of {nodes} [with {outcome}]", "disk", "fail_fsync", "outcome",
+            optional_amount=True, may_kill=True, function=True, traits=Trait.NEEDS_PROCESS,
+            milder="slow_disk", title="a failed sync", hunted=Hunted.AT_POINTS,
+            advisory="failed-sync", intercepts=Calls.SYNCS,
+            effect=EffectCounter("syncs that failed"),
+            on_sim=exact("every sync fails with EIO, and the dirty pages are dropped, as on Linux"),
+            on_local=exact(
+                "as `slow_disk`, with EIO; a later power cut loses the dirty pages",
+                _NOT_INTERCEPTED,
+            ),
+        ),
+        FaultDefinition(
+            "lose_unsynced", "lose unsynced writes [in {pattern}] of {nodes} [with {outcome}]",
+            "disk", "lose_unsynced", "outcome", optional_amount=True, function=True,
+            traits=Trait.TAKES_DOWN | Trait.KILLS | Trait.LOSES_WRITES,
+            milder="crash stop restart pause upgrade", title="a power cut",
+            hunted=Hunted.IN_SCHEDULES | Hunted.AT_POINTS, advisory="power-cut",
+            intercepts=Calls.FILES,
+            effect=EffectCounter("file changes and syncs before the power cut"),
+            on_sim=exact(
+                "content and directory entries that no sync made durable are lost",
+                "the scenario cannot run if C code writes or syncs files directly",
+            ),
+            on_local=approximate(
+                "every write is journaled (seccomp) and rolled back when the node is down; libaio "
+                "and mappings with over 64 MiB of data are not tracked and make the fault "
+                "indeterminate",
+            ),
+        ),
+        FaultDefinition(
+            "flip_bits", "flip [{count}] bits in {pattern} of {nodes}", "disk", "flip_bits",
+            "number", optional_amount=True, lasts=False, larger="harder", may_kill=True,
+            function=True, title="damaged files", hunted=Hunted.IN_INCIDENTS,
+            advisory="damaged-files",
+            effect=EffectCounter("", "planc cannot observe whether the files are read again"),
+            on_sim=_SEEDED_FLIPS,
+            on_local=_SEEDED_FLIPS,
+        ),
+        FaultDefinition(
+            "truncate", "truncate {pattern} of {nodes}", "disk", "flip_bits", lasts=False,
+            may_kill=True, title="damaged files", hunted=Hunted.IN_INCIDENTS,
+            advisory="damaged-files",
+        ),
+        FaultDefinition(
+            "delete", "delete {pattern} of {nodes}", "disk", "flip_bits", lasts=False,
+            may_kill=True, milder="truncate", title="damaged files", hunted=Hunted.IN_INCIDENTS,
+            advisory="damaged-files",
+        ),
+        FaultDefinition(
+            "limit_memory", "limit memory of {nodes} to {size}", "resources", "limit_memory",
+            "size", larger="milder", may_kill=True, function=True, traits=Trait.NEEDS_PROCESS,
+            intercepts=Calls.REQUESTS,
+            effect=EffectCounter("memory allocations that were refused"),
+            on_sim=impossible("all nodes share one interpreter"),
+            on_local=approximate(
+                "allocations above RLIMIT_DATA fail with ENOMEM, and no process is killed",
+            ),
+        ),
+        FaultDefinition(
+            "throttle_cpu", "throttle cpu of {nodes} to {share}", "resources", "throttle_cpu",
+            "percent", larger="milder", function=True, traits=Trait.NEEDS_PROCESS,
+            effect=EffectCounter("times that the node was throttled after it used its share"),
+            on_sim=approximate("each callback is assumed to take 50 us at full speed"),
+            on_local=approximate("the node is stopped and continued in slices of milliseconds"),
+        ),
+        FaultDefinition(
+            "exhaust_files", "exhaust files of {nodes}", "resources", "exhaust_files",
+            may_kill=True, function=True, traits=Trait.NEEDS_PROCESS, intercepts=Calls.REQUESTS,
+            effect=EffectCounter("calls that could not get a file descriptor"),
+            on_sim=exact("the next open, socket or accept call fails with EMFILE"),
+            on_local=exact("RLIMIT_NOFILE is lowered to the lowest free descriptor"),
+        ),
+        FaultDefinition(
+            "fail_names", "fail names of {nodes}", "names", "fail_names", function=True,
+            traits=Trait.NEEDS_PROCESS,
+            effect=EffectCounter(
+                "name lookups that failed",
+                "lookups are counted only on `sim`, because a real node reads a hosts file",
+            ),
+            on_sim=exact("getaddrinfo fails"),
+            on_local=exact(
+                "the node's own hosts file is emptied, and its name server knows no name",
+            ),
+        ),
+        FaultDefinition(
+            "move_name", "move alias {pattern} to {nodes}", "names", "move_name",
+            title="a name that moves", hunted=Hunted.IN_INCIDENTS, advisory="moved-name",
+            effect=EffectCounter("lookups of the moved name"),
+            on_sim=exact("getaddrinfo gives the new address"),
+            on_local=exact("the name server of each node gives the new address"),
+        ),
+        FaultDefinition(
+            "lie", "make {nodes} lie", "byzantine", HOOKS, function=True, milder="crash silence",
+        ),
+        FaultDefinition(
+            "equivocate", "make {nodes} equivocate", "byzantine", HOOKS, function=True,
+            milder="crash silence",
+        ),
+        FaultDefinition("replay", "make {nodes} replay", "byzantine", HOOKS, function=True),
+        FaultDefinition("silence", "silence {nodes}", "byzantine", HOOKS, function=True),
+        FaultDefinition(
+            "corrupt_messages", "corrupt messages of {nodes}", "byzantine", HOOKS, function=True,
+        ),
+    ]
 }  # fmt: skip
-
-
-class Trait(Flag):
-    """What a fault does to its targets, such as `TAKES_DOWN | KILLS` for `crash`."""
-
-    NONE = 0
-    TAKES_DOWN = auto()
-    """It ends a node's process, and planc starts the node again when the fault heals."""
-    KILLS = auto()
-    """It ends a process without a chance to clean up."""
-    LOSES_WRITES = auto()
-    """It discards what a node has not synced, even if the node is down already."""
-    RESTARTS = auto()
-    """It starts the node again at once, unless `for` delays that."""
-    FREEZES = auto()
-    """It suspends a node, which keeps its memory."""
-    ROLLS_OUT = auto()
-    """It replaces nodes, and ends when the new ones are ready."""
-    PARTITIONS = auto()
-    """It stops all traffic between some nodes for as long as it lasts."""
-    RESETS = auto()
-    """It resets the open connections at once."""
-    HEALS = auto()
-    """It ends another fault instead of injecting one."""
-
-
-@dataclass(frozen=True, slots=True)
-class FaultDefinition:
-    kind: str
-    """The fault's name in the syntax tree, the runtime and reports."""
-    sentence: str
-    """The syntax template, with the slots `{nodes}`, `{links}`, `{pattern}` and one for the
-    amount.
-    """
-    category: Family
-    capability: str
-    """The capability that a backend needs. "hooks" means that the service implements the fault."""
-    amount: Amount | None = None
-    spread: bool = False
-    """Whether the amount may be written `A +/- B`."""
-    negative: bool = False
-    optional_amount: bool = False
-    lasts: bool = True
-    """Whether the fault stays active until it is healed, so that `for D` applies."""
-    ends_itself: bool = False
-    """Whether the fault is over when its statement has finished, so that it takes no `for`."""
-    larger: Literal["harder", "milder", ""] = ""
-    """The effect of a larger amount on the fault's severity."""
-    may_kill: bool = False
-    """Whether the fault removes a resource without which a correct program may exit."""
-    function: bool = False
-    """Whether `planc_runtime.api` has a function of this name. Other faults use `inject`."""
-    traits: Trait = Trait.NONE
-
-    @property
-    def form(self) -> str:
-        """The syntax for documentation and messages, such as `slow LINKS by D`."""
-        by = {"by": "P%" if self.amount == "percent" else "D"}
-        # Like a trigger, the outcome would only lengthen every message about the fault.
-        plain = self.sentence.removesuffix(" [with {outcome}]")
-        return _SLOT.sub(lambda slot: (_LETTERS | by)[slot[1]], plain)
-
-    @property
-    def slots(self) -> tuple[str, ...]:
-        """The names of the template's slots, in order."""
-        return tuple(_SLOT.findall(self.sentence))
-
-    @property
-    def has_optional_pattern(self) -> bool:
-        """Whether the statement may leave out its pattern, and then acts on all files."""
-        return "{pattern}]" in self.sentence
-
-    def render(self, value: Callable[[str], str]) -> str:
-        """Fill the template with values. An optional part whose value is empty is omitted."""
-
-        def part(found: re.Match[str]) -> str:
-            if found["slot"]:
-                return value(found["slot"])
-            [slot] = _SLOT.findall(found["optional"])
-            slot_value = value(slot)
-            return found["optional"].replace(f"{{{slot}}}", slot_value) + " " if slot_value else ""
-
-        return _PART.sub(part, self.sentence).rstrip()
+"""The faults by kind, in the order of the documentation."""
 
 
 def hook_for(kind: str, hooks: Collection[str]) -> str | None:
     """Return the hook that implements one of HOOKED_FAULTS. A restart can use the hook `stop`."""
     candidates = ("restart", "stop") if kind == "restart" else (kind,)
     return next((name for name in candidates if name in hooks), None)
-
-
-def _node(kind: str, capability: str, traits: Trait) -> FaultDefinition:
-    sentence, lasts = f"{kind} {{nodes}}", Trait.HEALS not in traits
-    return FaultDefinition(
-        kind, sentence, "node", capability, lasts=lasts, function=True, traits=traits
-    )
-
-
-def _rollout(kind: str, sentence: str, category: Family, capability: str) -> FaultDefinition:
-    return FaultDefinition(
-        kind, sentence, category, capability, ends_itself=True, function=True,
-        traits=Trait.ROLLS_OUT,
-    )  # fmt: skip
-
-
-def _link(kind: str, sentence: str, capability: str = "", **more: object) -> FaultDefinition:
-    return FaultDefinition(kind, sentence, "link", capability or kind, function=True, **more)  # type: ignore[arg-type]
-
-
-def _cut(kind: str, manner: str) -> FaultDefinition:
-    return FaultDefinition(kind, f"cut connections of {{nodes}} {manner}", "link", kind)
-
-
-def _packets(kind: str) -> FaultDefinition:
-    """Define a fault that affects a share of the packets."""
-    return _link(kind, f"{kind} {{share}} on {{links}}", amount="percent", larger="harder")
-
-
-def _clock(kind: str, amount: Amount) -> FaultDefinition:
-    sentence = f"{kind} {{nodes}} by {{by}}"
-    return FaultDefinition(kind, sentence, "clock", kind, amount, negative=True, function=True)
-
-
-def _byzantine(kind: str, sentence: str) -> FaultDefinition:
-    return FaultDefinition(kind, sentence, "byzantine", HOOKS, function=True)
-
-
-FAULTS: dict[str, FaultDefinition] = {
-    word.kind: word
-    for word in [
-        _node("crash", "crash", Trait.TAKES_DOWN | Trait.KILLS),
-        _node("stop", "stop", Trait.TAKES_DOWN),
-        _node("restart", "restart", Trait.TAKES_DOWN | Trait.RESTARTS),
-        _node("pause", "pause", Trait.FREEZES),
-        _node("resume", "pause", Trait.HEALS),
-        _node("start", "restart", Trait.HEALS),
-        _rollout("upgrade", "upgrade {nodes} to VERSION", "node", "restart"),
-        _rollout("roll_back", "roll back {nodes}", "node", "restart"),
-        FaultDefinition(
-            "signal", "send {signal} to {nodes}", "node", "signal", "signal", lasts=False
-        ),
-        FaultDefinition(
-            "crash_child", "crash child of {nodes}", "node", "crash_child", lasts=False,
-            traits=Trait.KILLS,
-        ),
-        FaultDefinition("inject_hook", "inject {hook} into {nodes}", "node", HOOKS, "hook"),
-        FaultDefinition(
-            "delete_pod", "delete pod of {nodes}", "pod", "delete_pod", ends_itself=True
-        ),
-        FaultDefinition("evict", "evict {nodes}", "pod", "evict", ends_itself=True),
-        FaultDefinition("drain", "drain node of {nodes}", "pod", "drain"),
-        _rollout("rollout", "roll out {nodes}", "pod", "rollout"),
-        _link("partition", "partition {nodes} | {nodes}", traits=Trait.PARTITIONS),
-        _link(
-            "partition_one_way", "partition {nodes} -> {nodes}", "partition",
-            traits=Trait.PARTITIONS,
-        ),
-        _link("bridge", "bridge through {nodes}", "partition", traits=Trait.PARTITIONS),
-        _link("isolate", "isolate {nodes}", "partition", traits=Trait.PARTITIONS),
-        _link("slow", "slow {links} by {delay}", amount="duration", spread=True, larger="harder"),
-        _packets("drop"),
-        _packets("duplicate"),
-        _packets("reorder"),
-        _packets("corrupt"),
-        _link("limit", "limit {links} to {rate}", amount="bandwidth", larger="milder"),
-        _link("flap", "flap {links} every {period}", "partition", amount="duration"),
-        _link("refuse", "refuse connections to {nodes} [from {nodes}]"),
-        _link("cut", "cut connections of {nodes}", lasts=False, traits=Trait.RESETS),
-        _cut("cut_silently", "silently"),
-        _cut("cut_mid_reply", "mid reply"),
-        _cut("hang_up", "mid request"),
-        _clock("skew", "duration"),
-        _clock("jump", "duration"),
-        _clock("drift", "percent"),
-        FaultDefinition(
-            "fill_disk", "fill disk of {nodes} [with {outcome}]", "disk", "fill_disk", "outcome",
-            optional_amount=True, may_kill=True, function=True,
-        ),
-        FaultDefinition(
-            "slow_disk", "slow disk of {nodes} by {by}", "disk", "slow_disk", "duration",
-            spread=True, larger="harder", function=True,
-        ),
-        FaultDefinition(
-            "fail_fsync", "fail fsync of {nodes} [with {outcome}]", "disk", "fail_fsync", "outcome",
-            optional_amount=True, may_kill=True, function=True,
-        ),
-        FaultDefinition(
-            "lose_unsynced", "lose unsynced writes [in {pattern}] of {nodes} [with {outcome}]",
-            "disk", "lose_unsynced", "outcome", optional_amount=True, function=True,
-            traits=Trait.TAKES_DOWN | Trait.KILLS | Trait.LOSES_WRITES,
-        ),
-        FaultDefinition(
-            "flip_bits", "flip [{count}] bits in {pattern} of {nodes}", "disk", "flip_bits",
-            "number", optional_amount=True, lasts=False, larger="harder", may_kill=True,
-            function=True,
-        ),
-        FaultDefinition(
-            "truncate", "truncate {pattern} of {nodes}", "disk", "flip_bits", lasts=False,
-            may_kill=True,
-        ),
-        FaultDefinition(
-            "delete", "delete {pattern} of {nodes}", "disk", "flip_bits", lasts=False, may_kill=True
-        ),
-        FaultDefinition(
-            "limit_memory", "limit memory of {nodes} to {size}", "resources", "limit_memory",
-            "size", larger="milder", may_kill=True, function=True,
-        ),
-        FaultDefinition(
-            "throttle_cpu", "throttle cpu of {nodes} to {share}", "resources", "throttle_cpu",
-            "percent", larger="milder", function=True,
-        ),
-        FaultDefinition(
-            "exhaust_files", "exhaust files of {nodes}", "resources", "exhaust_files",
-            may_kill=True, function=True,
-        ),
-        FaultDefinition(
-            "fail_names", "fail names of {nodes}", "names", "fail_names", function=True
-        ),
-        FaultDefinition("move_name", "move alias {pattern} to {nodes}", "names", "move_name"),
-        _byzantine("lie", "make {nodes} lie"),
-        _byzantine("equivocate", "make {nodes} equivocate"),
-        _byzantine("replay", "make {nodes} replay"),
-        _byzantine("silence", "silence {nodes}"),
-        _byzantine("corrupt_messages", "corrupt messages of {nodes}"),
-    ]
-}  # fmt: skip
-"""The faults by kind, in the order of the documentation."""
 
 
 def kinds_with(traits: Trait) -> frozenset[str]:
@@ -266,6 +418,16 @@ def kinds_with(traits: Trait) -> frozenset[str]:
 def kinds_of(category: Family) -> frozenset[str]:
     """Return the faults of a category, such as `skew`, `jump` and `drift` for "clock"."""
     return frozenset(kind for kind, row in FAULTS.items() if row.category == category)
+
+
+def kinds_hunted(where: Hunted) -> frozenset[str]:
+    """Return the faults that a hunt injects in some way, such as `cut` for `Hunted.AT_POINTS`."""
+    return frozenset(kind for kind, row in FAULTS.items() if row.hunted & where)
+
+
+def kinds_intercepting(calls: Calls) -> frozenset[str]:
+    """Return the faults that need any of some calls, such as `slow_disk` for `Calls.SYNCS`."""
+    return frozenset(kind for kind, row in FAULTS.items() if row.intercepts & calls)
 
 
 DOWN_KINDS = kinds_with(Trait.TAKES_DOWN)
@@ -280,6 +442,8 @@ CRASHES = DOWN_KINDS & KILLING_FAULTS
 """The faults that kill a node itself, whatever it is doing."""
 INTERRUPTING = kinds_with(Trait.TAKES_DOWN | Trait.KILLS | Trait.RESETS)
 """The faults that end the operations in flight, instead of delaying them."""
+POD_FAULTS = kinds_of("pod") - VERSION_CHANGES
+"""The faults that remove a pod."""
 REPLACING = VERSION_CHANGES | kinds_of("pod")
 """The faults that put a new node or pod in the place of their target."""
 HEALED_BY_START = DOWN_KINDS | REPLACING

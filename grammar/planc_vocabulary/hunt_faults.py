@@ -1,15 +1,16 @@
 """The kinds of faults that `planc hunt` can generate, which a service may list in `tolerates`."""
 
-from planc_vocabulary.faults import CRASHES, DAMAGING, FREEZING, PARTITIONS
+from planc_vocabulary.fault_definition import Hunted
+from planc_vocabulary.faults import kinds_hunted
 
-DELAY_KINDS = FREEZING | PARTITIONS | {"slow", "drop", "cut", "slow_disk"}
+DELAY_KINDS = kinds_hunted(Hunted.BY_DEFAULT)
 """Faults that any network, disk or scheduler causes. They destroy no state, so by default every
 service must tolerate them."""
-GENERATED_KINDS = DELAY_KINDS | CRASHES | {"restart", "skew", "duplicate", "reorder"}
-DISK_ERRORS = frozenset({"fill_disk", "fail_fsync"})
+GENERATED_KINDS = kinds_hunted(Hunted.IN_SCHEDULES)
+POINT_KINDS = kinds_hunted(Hunted.AT_POINTS)
+DISK_ERRORS = POINT_KINDS - GENERATED_KINDS
 """Faults that a hunt injects only into single calls, at failure points."""
-POINT_KINDS = DISK_ERRORS | CRASHES | {"cut"}
-INCIDENT_KINDS = DAMAGING | {"cut_silently", "cut_mid_reply", "hang_up", "crash_child", "move_name"}
+INCIDENT_KINDS = kinds_hunted(Hunted.IN_INCIDENTS)
 """Faults that a hunt injects only in the incidents with which it opens."""
 FINDING_TITLE_PREFIX = "Found by a hunt: "
 """The beginning of the title of each plan that a hunt writes, in any version."""

@@ -11,7 +11,7 @@ from typing import Any
 from planc.advice.words import Thesaurus, is_filler, table
 from planc.vocabulary import FAULTS, HISTORY_PROPERTIES, MEASURES
 from planc.vocabulary.functions import FunctionDefinition, observations
-from planc_vocabulary.faults import FaultDefinition
+from planc_vocabulary.fault_definition import FaultDefinition
 from planc_vocabulary.measures import METRIC, TARGET, MeasureDefinition
 from planc_vocabulary.phrases import backquoted, first_few
 

@@ -8,12 +8,10 @@ from planc.diagnostics import Diagnostic, Severity
 from planc.pipeline.project_diagnostics import code_of
 from planc.source import Span
 from planc.vocabulary.backends.docker_differences import DIFFERENCES
-from planc_vocabulary.faults import DOWN_KINDS, FREEZING
+from planc_vocabulary.fault_definition import Calls
+from planc_vocabulary.faults import DAMAGING, DOWN_KINDS, FAULTS, FREEZING, kinds_intercepting
 
-_FILE_FAULTS = ("fill_disk", "lose_unsynced", "flip_bits")
-_FILTERED_FAULTS = (
-    "fill_disk", "lose_unsynced", "slow_disk", "fail_fsync", "limit_memory", "exhaust_files",
-)  # fmt: skip
+_FILE_FAULTS = kinds_intercepting(Calls.CHANGES) | DAMAGING
 _BACKGROUND = re.compile(
     r"\s--(?:daemonize|daemon|fork|background)\b(?![-=\s]*(?:no|false|off)\b|-)"
 )
@@ -50,9 +48,9 @@ def _uses(
         return
     faults = [part for part in parts if isinstance(part, m.FaultInjection)]
     for fault in faults:
-        if fault.capability in _FILE_FAULTS:
+        if fault.name in _FILE_FAULTS:
             yield "disk", fault.span
-        if fault.capability in _FILTERED_FAULTS or fault.trigger is not None:
+        if FAULTS[fault.name].intercepts or fault.trigger is not None:
             yield "privileges", fault.span
     for part in parts:
         if isinstance(part, m.Client) and part.over == "exec" and part.program is None:

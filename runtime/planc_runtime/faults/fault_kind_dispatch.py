@@ -6,7 +6,7 @@ from random import Random
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.errors import CannotRun
-from planc_runtime.faults import hook_faults, link_faults, pod_faults, process_faults
+from planc_runtime.faults import hook_faults, link_faults, process_faults
 from planc_runtime.faults.capability_checks import needed_by, require
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.interfaces import FaultTopology
@@ -17,10 +17,11 @@ from planc_runtime.interfaces.fault_evidence import Evidence, skipped
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.declarations.entities import Hook
 from planc_runtime.plan.statements.actions import Fault
-from planc_vocabulary.faults import FAULTS, HOOKED_FAULTS, KILLING_FAULTS
+from planc_vocabulary.faults import FAULTS, HOOKED_FAULTS, KILLING_FAULTS, POD_FAULTS
 lazy from planc_runtime.faults.hang_ups import hang_up
 lazy from planc_runtime.faults.host_faults import apply_host_fault, choose_outcome
 lazy from planc_runtime.faults.moving_names import move_name
+lazy from planc_runtime.faults.pod_faults import apply_pod_fault
 
 
 async def apply_fault(
@@ -46,8 +47,8 @@ async def _apply(
             return await hook_faults.replace_builtin(kind, nodes, topology.world)
         case "inject_hook":
             return await hook_faults.inject(str(targets.amounts["hook"]), nodes)
-        case kind if kind in pod_faults.KINDS:
-            return await pod_faults.apply_pod_fault(kind, nodes, topology)
+        case kind if kind in POD_FAULTS:
+            return await apply_pod_fault(kind, nodes, topology)
         case "crash":
             return await process_faults.on_each(nodes, process_faults.crash)
         case "crash_child":

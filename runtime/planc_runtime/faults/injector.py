@@ -26,8 +26,6 @@ from planc_runtime.faults.fault_kind_dispatch import apply_fault
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.faults.hook_faults import has_no_undo
 from planc_runtime.faults.interfaces import Evaluator, FaultTopology, Statements, Turns, Upgrades
-from planc_runtime.faults.pod_faults import KINDS as POD_FAULTS
-from planc_runtime.faults.pod_faults import with_colocated
 from planc_runtime.faults.process_faults import UP, on_each, start
 from planc_runtime.faults.statement_completion_tracker import (
     PendingStatements,
@@ -78,10 +76,12 @@ from planc_vocabulary.faults import (
     FREEZING,
     HEALED_BY_START,
     HEALING_FAULTS,
+    POD_FAULTS,
     SELF_HEALING,
     STARTING_FAULTS,
     affects_mocks,
 )
+lazy from planc_runtime.faults.pod_faults import with_colocated
 lazy from planc_runtime.plan.expressions.loop_items import require_step_parts
 lazy from planc_runtime.plan.statements.rules import picked, repetitions
 

@@ -10,8 +10,6 @@ from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.targets import ManagesPods
 
-KINDS = ("delete_pod", "evict", "drain")
-
 
 def with_colocated(targets: Targets, topology: FaultTopology) -> Targets:
     """Add the nodes that a drain also evicts, so that its record names all of them."""

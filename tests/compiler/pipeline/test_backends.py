@@ -5,7 +5,7 @@ from tests.compiler.pipeline.conftest import PLAN, Files
 
 from planc.pipeline import check
 from planc.vocabulary.backends import BACKENDS, Backend, Mode
-from planc.vocabulary.backends.capability_types import exact
+from planc_vocabulary.fault_definition import exact
 
 PEERS = 'command """kv {peers "{ip6}" join ","}"""'
 SLOW = PLAN.replace("crash leader(store) for 2s", "slow links of leader(store) by 50ms for 2s")

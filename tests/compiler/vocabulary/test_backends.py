@@ -6,7 +6,6 @@ import pytest
 
 from planc.vocabulary import BACKENDS, FAULTS
 from planc.vocabulary.backends import CAPABILITIES, Mode
-from planc.vocabulary.backends.effect_counters import EFFECT_COUNTERS
 from planc.vocabulary.backends.reference import FILE, OTHER_FEATURES, render
 
 REFERENCE = Path(__file__).parents[3] / "docs" / "reference" / FILE
@@ -31,9 +30,10 @@ def test_every_capability_that_a_fault_needs_is_in_the_table() -> None:
 
 def test_every_fault_has_an_effect_counter_or_a_reason() -> None:
     capabilities = {word.capability for word in FAULTS.values()} - {"hooks"}
+    counters = {kind: row.effect for kind, row in FAULTS.items() if row.effect}
 
-    assert set(EFFECT_COUNTERS) == capabilities
-    assert all(counter.counted or counter.caveat for counter in EFFECT_COUNTERS.values())
+    assert set(counters) == capabilities
+    assert all(counter.counted or counter.caveat for counter in counters.values())
 
 
 def test_the_documentation_shows_the_table() -> None:

@@ -12,27 +12,22 @@ MAY_LIST = (
     # The table, and what a backend supports or implements.
     "grammar/planc_vocabulary/faults.py",
     "compiler/planc/execution/remote/kubernetes/",
-    "compiler/planc/pipeline/backend_differences.py",
     "compiler/planc/vocabulary/backends/",
     "runtime/planc_runtime/api.py",
     "runtime/planc_runtime/backends/",
     "runtime/planc_runtime/faults/host_faults.py",
-    "runtime/planc_runtime/faults/pod_faults.py",
     "runtime/planc_runtime/kubernetes_api/",
     "runtime/planc_runtime/linux/",
     "runtime/planc_runtime/testing/conformance/",
     # The faults that a hunt generates, in their order and with their weights.
-    "grammar/planc_vocabulary/hunt_faults.py",
     "compiler/planc/hunt/schedules/",
     "compiler/planc/vocabulary/incidents.py",
     "runtime/planc_runtime/hunt/trial_planning.py",
     # The order of faults by severity.
     "compiler/planc/hunt/findings/finding_history.py",
-    "compiler/planc/tools/diff/statements/fault_comparison.py",
     # Policies that only one module has.
     "compiler/planc/advice/forms.py",
     "compiler/planc/hunt/findings/trade_offs.py",
-    "compiler/planc/lint/rules/faults_cancel.py",
 )
 
 
@@ -51,3 +46,10 @@ def test_no_other_module_lists_kinds_of_faults() -> None:
                     found.append(f"{name}: {listed}")
 
     assert found == []
+
+
+def test_no_two_rows_call_each_other_milder() -> None:
+    pairs = {(kind, other) for kind, row in FAULTS.items() for other in row.milder.split()}
+
+    assert {other for _, other in pairs} <= FAULTS.keys()
+    assert not pairs & {(other, kind) for kind, other in pairs}

@@ -5,32 +5,10 @@ from planc.hunt.trials.trial_result import TrialViolation
 from planc.syntax import nodes as n
 from planc.syntax.printer import SyntaxPrinter
 from planc.syntax.traversal import walk, written_name
-from planc_vocabulary.faults import CRASHES, DAMAGING, DOWN_KINDS, PARTITIONS
+from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.multiplicities import NEVER
 from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
 
-_FAULTS = {
-    "crash": "a crash",
-    "skew": "clock skew",
-    "lose_unsynced": "a power cut",
-    "fill_disk": "a full disk",
-    "fail_fsync": "a failed sync",
-    "cut_silently": "a connection that dies silently",
-    "cut_mid_reply": "a reply that is cut short",
-    "move_name": "a name that moves",
-    "hang_up": "a caller that hangs up",
-    "crash_child": "the death of a child process",
-    **dict.fromkeys(PARTITIONS, "a partition"),
-    **dict.fromkeys(DOWN_KINDS - CRASHES, "a restart"),
-    **dict.fromkeys(DAMAGING, "damaged files"),
-    "pause": "a stall",
-    "slow": "a slow network",
-    "slow_disk": "a slow disk",
-    "drop": "packet loss",
-    "cut": "a reset connection",
-    "duplicate": "duplicated packets",
-    "reorder": "reordered packets",
-}
 _UNSAFE_IN_TITLE = str.maketrans(dict.fromkeys('"{}\\', "'"))
 
 
@@ -88,7 +66,7 @@ def occasion_of(trial: Trial, culprit: Trial) -> str:
     if episode is not None and faults[-1].kind in episode.incident.faults[-1].kinds:
         history = " after other incidents" if trial.earlier else ""
         return f"when {episode.victim} {episode.incident.name}{history}"
-    kinds = dict.fromkeys(_FAULTS.get(each.kind, each.kind.replace("_", " ")) for each in faults)
+    kinds = dict.fromkeys(FAULTS[each.kind].title or each.kind.replace("_", " ") for each in faults)
     text = f"despite {' and '.join(kinds)}"
     if (step := faults[0].trigger) is not None:
         node = printer.text(step.subject or faults[0].targets[0])

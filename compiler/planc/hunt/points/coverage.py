@@ -12,15 +12,13 @@ from planc_runtime.results.failure_points import (
     Undecided,
 )
 from planc_vocabulary.disk_outcomes import OUTCOMES, parse_outcome
-from planc_vocabulary.hunt_faults import DISK_ERRORS
+from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.hunt_faults import DISK_ERRORS, POINT_KINDS
 from planc_vocabulary.phrases import first_few, plural, shorten
 
-FAULT_NAMES = {
-    "crash": "crash",
-    "cut": "lost message",
-    "lose_unsynced": "power cut",
-    "fill_disk": "full disk",
-    "fail_fsync": "failed sync",
+FAULT_NAMES = {kind: FAULTS[kind].title.removeprefix("a ") for kind in POINT_KINDS} | {
+    # At a point, a reset costs exactly the message that was about to be sent.
+    "cut": "lost message"
 }
 HUNT_ENDED = "the hunt ended first"
 NO_FAULT = "it repeats a step that was tried, or the fault model has no fault for it"

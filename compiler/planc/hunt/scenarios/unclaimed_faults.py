@@ -11,20 +11,10 @@ from planc.hunt.trials.trial_result import TrialResult, TrialViolation
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk, with_fields
 from planc.vocabulary.advisories import AdvisoryKind
-from planc_vocabulary.faults import DAMAGING, DOWN_KINDS, POWER_CUTS
+from planc_vocabulary.faults import DOWN_KINDS, FAULTS, POWER_CUTS
 from planc_vocabulary.result_kinds import ResultKind
 
-_ADVISORIES = {
-    "crash": AdvisoryKind.CRASH,
-    "skew": AdvisoryKind.CLOCK_SKEW,
-    "lose_unsynced": AdvisoryKind.POWER_CUT,
-    "fill_disk": AdvisoryKind.FULL_DISK,
-    "fail_fsync": AdvisoryKind.FAILED_SYNC,
-    "cut_silently": AdvisoryKind.SILENT_CONNECTION,
-    "move_name": AdvisoryKind.MOVED_NAME,
-    "crash_child": AdvisoryKind.CHILD_DEATH,
-    **dict.fromkeys(DAMAGING, AdvisoryKind.DAMAGED_FILES),
-}
+_ADVISORIES = {kind: AdvisoryKind(e.advisory) for kind, e in FAULTS.items() if e.advisory}
 """The kinds of faults that a hunt may inject without a claim."""
 _MILDER = {"lose_unsynced": ("crash", "restart"), "crash": ("restart",)}
 

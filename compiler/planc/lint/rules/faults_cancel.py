@@ -13,26 +13,11 @@ from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import nodes_of, number
 from planc.lint.timeline import StaticTimeline, TimedFault
-from planc_vocabulary.faults import (
-    BETWEEN_SIDES,
-    DOWN_KINDS,
-    FAULTS,
-    FREEZING,
-    HEALED_BY,
-    SELF_HEALING,
-    kinds_of,
-)
+from planc_vocabulary.fault_definition import Trait
+from planc_vocabulary.faults import DOWN_KINDS, FAULTS, HEALED_BY, SELF_HEALING, kinds_with
 
 _DOWN = DOWN_KINDS - SELF_HEALING
-_NEED_RUNNING_NODE = (
-    FREEZING
-    | kinds_of("resources")
-    | (kinds_of("link") - BETWEEN_SIDES - {"bridge", "refuse", "cut"})
-    | {"slow_disk", "fail_fsync", "fail_names", "crash_child"}
-)
-"""The faults that affect only a running node. A full disk or a clock skew persists until it
-restarts.
-"""
+_NEED_RUNNING_NODE = kinds_with(Trait.NEEDS_PROCESS)
 
 
 @rule(

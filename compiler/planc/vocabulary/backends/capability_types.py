@@ -8,12 +8,10 @@ manual reflects observed behaviour.
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Literal, NamedTuple
 
+from planc_vocabulary.fault_definition import Support, impossible
 from planc_vocabulary.faults import FAULTS, HOOKS, ON_PORT
 from planc_vocabulary.io_steps import AT_STEP
-
-Fidelity = Literal["exact", "approximate", "not possible"]
 
 CAPABILITIES = (
     "crash", "stop", "restart", "pause", "signal", "crash_child", "probe",
@@ -27,26 +25,6 @@ CAPABILITIES = (
 """All capabilities in the order of the manual: nodes, links, clocks, disks, resources, and
 features that are not faults.
 """
-
-
-class Support(NamedTuple):
-    fit: Fidelity
-    means: str
-    """The mechanism and how it differs from a real fault, or the reason why it is not possible."""
-    limit: str = ""
-    """What an exact mechanism does not reach. The manual lists it."""
-
-
-def exact(means: str, limit: str = "") -> Support:
-    return Support("exact", means, limit)
-
-
-def approximate(means: str) -> Support:
-    return Support("approximate", means)
-
-
-def impossible(reason: str) -> Support:
-    return Support("not possible", reason)
 
 
 WITHOUT_PODS = {

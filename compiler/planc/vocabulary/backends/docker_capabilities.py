@@ -1,7 +1,8 @@
 """Table of the faults and other capabilities that the `docker` backend supports."""
 
-from planc.vocabulary.backends.capability_types import Backend, Mode, Support, exact, impossible
+from planc.vocabulary.backends.capability_types import Backend, Mode
 from planc.vocabulary.backends.local_capabilities import LOCAL
+from planc_vocabulary.fault_definition import Support, exact, impossible
 
 _LOCAL = LOCAL.modes[0].support
 

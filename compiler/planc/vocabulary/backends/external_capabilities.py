@@ -1,13 +1,7 @@
 """Table of the faults and other capabilities that the `external` backend supports."""
 
-from planc.vocabulary.backends.capability_types import (
-    CAPABILITIES,
-    WITHOUT_PODS,
-    Backend,
-    Mode,
-    approximate,
-    impossible,
-)
+from planc.vocabulary.backends.capability_types import CAPABILITIES, WITHOUT_PODS, Backend, Mode
+from planc_vocabulary.fault_definition import approximate, impossible
 
 _NO_ACCESS = "planc knows only the address of a server; define the fault as a hook"
 

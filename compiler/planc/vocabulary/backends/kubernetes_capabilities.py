@@ -1,14 +1,7 @@
 """Table of the faults and other capabilities that the `kubernetes` backend supports."""
 
-from planc.vocabulary.backends.capability_types import (
-    CAPABILITIES,
-    Backend,
-    Mode,
-    Support,
-    approximate,
-    exact,
-    impossible,
-)
+from planc.vocabulary.backends.capability_types import CAPABILITIES, Backend, Mode
+from planc_vocabulary.fault_definition import Support, approximate, exact, impossible
 
 _RELEASES = "the cluster needs `statefulset`, `deployment` or `selector`"
 _QUEUE = "an agent in the pod takes the packets from the kernel and {}"

@@ -9,10 +9,9 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from planc.vocabulary.backends import BACKENDS, CAPABILITIES, Mode
-from planc.vocabulary.backends.capability_types import Support
 from planc.vocabulary.backends.docker_differences import DIFFERENCES
-from planc.vocabulary.backends.effect_counters import EFFECT_COUNTERS
 from planc.vocabulary.faults import FAULTS
+from planc_vocabulary.fault_definition import Support
 from planc_vocabulary.phrases import backquoted
 
 FILE = "backends.md"
@@ -120,14 +119,13 @@ with advice where it can see that a plan depends on one of these differences. On
 
 
 def render() -> str:
+    effects = {kind: row.effect for kind, row in FAULTS.items() if row.effect}
     return _PAGE.format(
         example=_EXAMPLE,
         backends="\n".join(f"- `{name}`: {each.title}" for name, each in BACKENDS.items()),
         capabilities=_table(["capability", "statements", *BACKENDS], map(_fits, CAPABILITIES)),
         modes=_table(["mode", "mechanism", "needs", "lacks"], map(_mode, _LOCAL_MODES)),
-        effects=_grouped(
-            {name: each.caveat for name, each in EFFECT_COUNTERS.items() if not each.is_evident}
-        ),
+        effects=_grouped({kind: e.caveat for kind, e in effects.items() if not e.is_evident}),
         differences="\n".join(
             f"- {each.subject} {each.on_docker}" for each in DIFFERENCES.values()
         ),

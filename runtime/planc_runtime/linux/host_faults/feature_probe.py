@@ -14,7 +14,7 @@ import select
 import signal
 import socket
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import NamedTuple, NoReturn
 
 from planc_host.system_calls.parent_death import die_with_parent
@@ -29,6 +29,8 @@ from planc_runtime.linux.syscalls.caller_sockets import duplicate_socket
 from planc_runtime.linux.syscalls.caller_state import Caller
 from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
+from planc_vocabulary.fault_definition import Calls
+from planc_vocabulary.faults import kinds_intercepting
 
 _TIMEOUT = 30.0
 """Timeout in seconds. A kernel that refuses something does so immediately."""
@@ -53,11 +55,11 @@ class NoEffect(Exception):
 
 def probe() -> ProbeResult:
     """Test every fault on a child of this process, which must be single-threaded."""
-    child = _Child()
+    child, of_files = _Child(), kinds_intercepting(Calls.CHANGES)
     try:
-        trials: list[tuple[tuple[str, ...], Callable[[_Child], None]]] = [
-            (("slow_disk", "fail_fsync"), _try_syncs),
-            (("fill_disk", "lose_unsynced"), _try_writes),
+        trials: list[tuple[Sequence[str], Callable[[_Child], None]]] = [
+            (sorted(kinds_intercepting(Calls.SYNCS) - of_files), _try_syncs),
+            (sorted(of_files), _try_writes),
             (("at_step",), _try_steps),
             (("skew", "jump", "drift"), _try_clock),
             (("exhaust_files",), _try_files),

@@ -7,14 +7,15 @@ for what `linux.sharing` must see while scenarios run side by side.
 
 from typing import Any
 
-from planc_vocabulary.faults import FREEZING, kinds_of
+from planc_vocabulary.fault_definition import Calls
+from planc_vocabulary.faults import FREEZING, kinds_intercepting, kinds_of
 from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
 
-FILES = frozenset({"fill_disk", "lose_unsynced", AT_STEP})
+FILES = kinds_intercepting(Calls.CHANGES) | {AT_STEP}
 """Faults that require all changes to a node's files to be intercepted."""
 CLOCKS = kinds_of("clock")
-SYNCS = FILES | {"slow_disk", "fail_fsync"}
-_LIMITS = frozenset({"exhaust_files", "limit_memory"})
+SYNCS = FILES | kinds_intercepting(Calls.SYNCS)
+_LIMITS = kinds_intercepting(Calls.REQUESTS)
 """Faults whose effect is a refused request for a resource."""
 ANY = SYNCS | _LIMITS | {SQL_STATEMENTS}
 _NEED_SIGNALS = CLOCKS | FREEZING | {"throttle_cpu", AT_STEP}

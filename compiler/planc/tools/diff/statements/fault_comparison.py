@@ -11,7 +11,7 @@ from planc.tools.diff.normalization.side_effects import expanded_parts
 from planc.tools.diff.revisions.revision_snapshot import Revision
 from planc.tools.diff.statements.block_comparison import compare_blocks
 from planc.vocabulary import FAULTS
-from planc_vocabulary.faults import CRASHES, HEALING_FAULTS, SELF_HEALING
+from planc_vocabulary.faults import HEALING_FAULTS, SELF_HEALING
 
 _LARGER: dict[str, Verdict] = {"harder": STRONGER, "milder": WEAKER}
 _VERDICT_OF_LARGER_AMOUNT = {
@@ -21,34 +21,7 @@ _VERDICT_OF_LARGER_AMOUNT = {
 
 _OTHER_USE_CAVEAT = stricter_edit_caveats.always("its steps do more than disturb those nodes")
 _ONE: Form = ("=", "number", 1)
-_MILDER = {
-    ("crash", "stop"),
-    ("crash", "restart"),
-    ("crash", "pause"),
-    ("crash", "crash_child"),
-    ("crash_child", "signal"),
-    ("partition", "partition_one_way"),
-    ("partition", "slow"),
-    ("partition", "drop"),
-    ("isolate", "slow"),
-    ("isolate", "drop"),
-    ("fill_disk", "slow_disk"),
-    ("jump", "drift"),
-    *(("lose_unsynced", each) for each in ("crash", "stop", "restart", "pause")),
-    *((each, "signal") for each in ("crash", "stop", "restart", "pause")),
-    *(("isolate", each) for each in ("partition", "partition_one_way", "flap", "refuse", "cut")),
-    *(("partition", each) for each in ("bridge", "flap", "refuse", "cut", "limit")),
-    *(
-        (each, other)
-        for each in ("partition", "isolate", "drop")
-        for other in ("duplicate", "reorder")
-    ),
-    ("stop", "restart"),
-    *((each, "upgrade") for each in CRASHES),
-    ("fail_fsync", "slow_disk"),
-    ("delete", "truncate"),
-    *((each, other) for each in ("lie", "equivocate") for other in ("silence", "crash")),
-}
+_MILDER = {(kind, other) for kind, row in FAULTS.items() for other in row.milder.split()}
 """Pairs of a fault and a milder fault, such as one that cuts no link or stops a node gracefully."""
 
 

@@ -36,6 +36,7 @@ from planc_runtime.interfaces.fault_rules import (
     ResourceRule,
 )
 from planc_vocabulary.disk_outcomes import ChosenOutcome
+from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.phrases import first_few
 lazy from planc_runtime.backends.sim.networking.network import Network
 lazy from planc_runtime.backends.sim.node import SimNode
@@ -44,14 +45,11 @@ lazy from planc_runtime.backends.sim.scheduling.event_loop import SimLoop
 FULL_SPEED = 50e-6
 """The CPU time in seconds that one callback is assumed to need, for `throttle cpu`."""
 
-_NODES = {"crash", "stop", "restart", "pause", "signal", "crash_child", "probe", "at_step"}
-_LINKS = {"partition", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "retransmit"}
-_CONNECTIONS = {"refuse", "cut", "cut_silently", "cut_mid_reply", "hang_up", "on_port"}
-_CLOCKS = {"skew", "jump", "drift"}
-_DISKS = {"fill_disk", "slow_disk", "fail_fsync", "lose_unsynced", "flip_bits"}
 _LIMIT_COUNTERS = ("starved", "stopped")
-_RESOURCES = {"throttle_cpu", "exhaust_files", "fail_names", "move_name"}
-CAPABILITIES = frozenset(_NODES | _LINKS | _CONNECTIONS | _CLOCKS | _DISKS | _RESOURCES)
+CAPABILITIES = frozenset(
+    {kind for kind, row in FAULTS.items() if row.on_sim and row.on_sim.fit != "not possible"}
+    | {"probe", "at_step", "retransmit", "on_port"}
+)
 
 
 class FaultMixin:
