@@ -140,7 +140,7 @@ class FaultDefinition:
     """The advisory for a failure that needs this fault, if a hunt injects it without a claim."""
     intercepts: Calls = Calls.NONE
     effect: EffectCounter | None = None
-    """Like the next two fields, it stands in the row whose kind is the capability's name."""
+    """Like the next two fields, it is in the row whose kind is the capability's name."""
     on_sim: Support | None = None
     on_local: Support | None = None
     """The support in the best network mode, which `docker` shares unless its table differs."""

@@ -1,4 +1,4 @@
-"""Table of the simulator's capabilities. Those of the faults stand in their rows."""
+"""Table of the simulator's capabilities. Those of the faults are in their rows."""
 
 from planc.vocabulary.backends.capability_types import WITHOUT_PODS, Backend, Mode
 from planc_vocabulary.fault_definition import approximate, exact, impossible
