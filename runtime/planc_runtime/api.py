@@ -151,6 +151,7 @@ from planc_runtime.plan.functions.builtin_functions import crlf as crlf
 from planc_runtime.plan.functions.builtin_functions import decode as decode
 from planc_runtime.plan.functions.builtin_functions import distinct as distinct
 from planc_runtime.plan.functions.builtin_functions import endpoint as endpoint
+from planc_runtime.plan.functions.builtin_functions import errors_in_stop as errors_in_stop
 from planc_runtime.plan.functions.builtin_functions import failed as failed
 from planc_runtime.plan.functions.builtin_functions import failed_over as failed_over
 from planc_runtime.plan.functions.builtin_functions import file as file

@@ -117,6 +117,8 @@ class Search:
     ) -> HuntStats:
         """Search until the budget is spent or the executor is stopped."""
         self.runner.first_only = first_only
+        if self.runner.budget.schedules is None:
+            self._episodes.put_new_kinds_first()
         if not self.runner.budget.is_reproducible:
             limit = threads if self._backend == "local" else _MAX_CONTAINER_CLUSTERS
             self._episodes.spread(min(quota(_opening_share(threads), threads), limit))

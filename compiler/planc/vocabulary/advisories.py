@@ -21,6 +21,7 @@ class AdvisoryKind(StrEnum):
     # --- trade-offs under the faults that it tolerates ---
     EXIT_WITHOUT_DEPENDENCY = "exit-without-dependency"
     STOP_NEEDS_SIGKILL = "stop-needs-sigkill"
+    ERRORS_IN_STOP = "errors-in-stop"
     DESCRIPTOR_GROWTH = "descriptor-growth"
 
     @property
@@ -41,6 +42,7 @@ _DESCRIPTIONS = {
     AdvisoryKind.TOO_MANY_DOWN: "a failure that needs more nodes down than the plan allows",
     AdvisoryKind.EXIT_WITHOUT_DEPENDENCY: "a service that exits if it starts without a dependency",
     AdvisoryKind.STOP_NEEDS_SIGKILL: "a service that stops only with SIGKILL",
+    AdvisoryKind.ERRORS_IN_STOP: "a service that answers 500 while it stops",
     AdvisoryKind.DESCRIPTOR_GROWTH: "a service whose open files do not level off",
 }
 ADVISORY_NAMES = frozenset(each.value for each in AdvisoryKind)

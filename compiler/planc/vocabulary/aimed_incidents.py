@@ -1,4 +1,7 @@
-"""The incidents of `planc/incidents` that steer the load, so that each write meets their faults."""
+"""The steps of the blocks that steer the load, so that each write meets their faults.
+
+Each belongs to a row in the table of incidents, which puts it into `planc/incidents`.
+"""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -213,23 +216,4 @@ DROP_REQUESTS = AimedIncident(
         _answers(1),
         "heal service",
     ),
-)
-ALL = (
-    CRASH_AFTER_EACH,
-    VANISH_AFTER_EACH,
-    CRASH_AFTER_COMMIT,
-    CRASH_MID_WRITE,
-    CRASH_MID_JOB,
-    RESTART,
-    REPLACE,
-    CRASH_IN_OUTAGE,
-    BLOCKED_JOB,
-    OUTAGE,
-    LASTING_OUTAGE,
-    STALL,
-    LASTING_STALL,
-    RESET_AFTER_EACH,
-    DROP_REPLIES,
-    DROP_LATER_REPLIES,
-    DROP_REQUESTS,
 )

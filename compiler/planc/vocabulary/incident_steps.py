@@ -12,7 +12,7 @@ The loop is no `wait until`, because a cluster without a failover has not broken
 
 from collections.abc import Iterable, Iterator
 
-from planc.vocabulary.incidents import IncidentFault, duration_text
+from planc.vocabulary.incident_definition import IncidentFault, duration_text
 
 ENDS = {"restart": "start", "crash": "start", "pause": "resume"}
 """The statements that end a fault. `heal` ends the others."""
@@ -28,6 +28,8 @@ def steps_in_turn(faults: Iterable[tuple[IncidentFault, str, str]], cluster: str
     later: list[str] = []
     for fault, kind, statement in faults:
         yield statement
+        if fault.is_with_next:
+            continue
         yield from later
         later = []
         if fault.ends_at_failover:

@@ -1,125 +1,30 @@
 """The table of what happens to services in production.
 
-A hunt opens with these incidents, and the library `planc/incidents` is generated from some of them.
+A row says all about one incident: its faults and their times, its blocks in the library
+`planc/incidents`, and the services that get it in the `explore together` of `planc init`. Its
+section of the table says when a hunt tries it.
 """
 
-from dataclasses import dataclass, replace
-from enum import Enum, auto
+from dataclasses import replace
 
-from planc_vocabulary.faults import DAMAGING
+from planc.vocabulary import aimed_incidents as aimed
+from planc.vocabulary.incident_definition import (
+    Incident,
+    IncidentFault,
+    InRaces,
+    Part,
+    Peer,
+    TimedBlock,
+    Victim,
+    duration_text,
+)
 
-
-class Victim(Enum):
-    """The clusters to which an incident happens."""
-
-    ANY = auto()
-    DEPENDENCY = auto()
-    OWN = auto()
-    """A service that is no stock server."""
-    CALLED = auto()
-    """A service that a workload calls."""
-    REPLICATED = auto()
-    """A cluster of several nodes with a leader."""
-    PEERS = auto()
-    """A cluster of several nodes that may talk to each other, with or without a leader."""
-    REPLICA = auto()
-    """One node of an own service that may hold leases, from a dependency or from equal nodes."""
-
-
-class Peer(Enum):
-    """The nodes of a cluster that a fault among peers singles out."""
-
-    LEADER = auto()
-    FOLLOWER = auto()
-    ANY = auto()
-    """A follower, or any node of a cluster that shows no leader."""
-    EACH = auto()
-    """One node after another, so that a leader which the plan does not declare is among them."""
-    ALL = auto()
-    SUCCESSOR = auto()
-    """A follower that gets the chance to lead after the fault. See `succession_steps`."""
-
-
-@dataclass(frozen=True)
-class IncidentFault:
-    """One fault of an incident. Times are in milliseconds."""
-
-    kinds: tuple[str, ...]
-    """The first kind that the fault model allows is used."""
-    length: int = 0
-    at: int = 0
-    delay: int = 0
-    bits: int = 0
-    spares_metadata: bool = False
-    """Whether damage leaves the small files intact, whose loss a node would notice at once."""
-    follows_lag: bool = False
-    """Whether damage hits a follower while a minority lacks its last writes."""
-    hits_callers: bool = False
-    """Whether it hits all replicas of the services that depend on the victim instead."""
-    hits_rivals: bool = False
-    """Whether it hits the other replicas of the victim instead."""
-    outlasts_load: bool = False
-    outlasts_timeout: bool = False
-    """Whether it is extended beyond the timeout of the workloads."""
-    is_chained: bool = False
-    """Whether it keeps its distance from the chained fault before it, which may have begun late."""
-    is_optional: bool = False
-    """Whether the incident is still worth trying if the fault model lacks this fault."""
-    peer: Peer | None = None
-    """If it is set, a partition lies between these nodes and the rest of their cluster."""
-    member: int | None = None
-    """The place of its node in the cluster, whatever the node's role. It counts round and round."""
-    is_inbound: bool = False
-    """Whether a one-way partition cuts the links to the peer, instead of those from it."""
-    ends_at_failover: bool = False
-    """Whether it ends when a new leader has served. Its length is then only a limit."""
-
-
-@dataclass(frozen=True)
-class Incident:
-    name: str
-    """It completes a sentence that starts with the victim."""
-    victim: Victim
-    faults: tuple[IncidentFault, ...]
-    is_idle: bool = False
-    hits_each_node: bool = False
-    """Whether the nodes of a cluster get it in turn. Otherwise it hits the service as a whole."""
-    tests_internals: bool = False
-    """Whether it mostly tests the victim itself, so that a stock server gets it only later."""
-    tests_takeover: bool = False
-    """Whether others must take over the victim's work. A lone server gets it only later."""
-    repeats: int = 1
-    repeats_for_children: bool = False
-    """Whether it is repeated once for each child process of the victim."""
-    watches_leaks: bool = False
-    expects_graceful_stop: bool = False
-    """Whether an own service must stop without SIGKILL."""
-    starts_callers_alone: bool = False
-    """Whether the victim's callers start while it is away. Those that exit are started again."""
-    is_variation: bool = False
-    """Whether it only repeats an earlier incident, with another length or more often."""
-    client_factor: int = 1
-    """How many times the planned number of clients it needs."""
-    has_action: bool = False
-    """Whether it happens during an action of the team, from whose start its times count."""
-
-    @property
-    def damages_files(self) -> bool:
-        return any(DAMAGING.intersection(fault.kinds) for fault in self.faults)
-
-    @property
-    def changes_cluster(self) -> bool:
-        """Whether no other incident may follow it in the same cluster."""
-        return self.has_action or self.damages_files
-
-
-def duration_text(milliseconds: int) -> str:
-    return f"{milliseconds}ms" if milliseconds % 1000 else f"{milliseconds // 1000}s"
-
-
+FLOW_PAUSE = 1500
+"""Milliseconds that outlast the pause of a flow which creates a record and then changes it."""
 _STALLED, _DOWN = ("pause", "isolate"), ("restart", "crash")
 _AWAY = (*_DOWN, "partition")
 _DEPENDENCY = Victim.DEPENDENCY
+_USED = Part.RELAY, Part.END, Part.SQL_SERVER
 _BACKLOG, _DELAY = 1200, 100
 """The length of the stall that piles up work, and the delay of the links while it is worked off."""
 _INTO_TRIP = 130
@@ -128,13 +33,33 @@ _INTO_TRIP = 130
 _RESTARTS = tuple(IncidentFault(_AWAY, 500, at=500 + 4500 * number) for number in range(6))
 """Some clients reconnect only once. The gaps give them time for a usual back-off."""
 
-STALL = Incident("stalls", _DEPENDENCY, (IncidentFault(_STALLED, 6000, outlasts_timeout=True),))
+STALL = Incident(
+    "stalls",
+    _DEPENDENCY,
+    (IncidentFault(_STALLED, 6000, outlasts_timeout=True),),
+    blocks=(
+        TimedBlock("stall", "a retry after a timeout, or a drained pool"),
+        aimed.STALL,
+        aimed.LASTING_STALL,
+    ),
+    in_races=InRaces("pause {nodes} for {seconds}s", _USED, turn=1),
+)
 """It outlasts the default timeout of planc's clients and of many libraries, which is 5 s."""
-SLOW = Incident("is slow", _DEPENDENCY, (IncidentFault(("slow",), 1500, delay=400),))
+SLOW = Incident(
+    "is slow",
+    _DEPENDENCY,
+    (IncidentFault(("slow",), 1500, delay=400),),
+    blocks=(TimedBlock("slow_links", "a timeout that is too short"),),
+)
 RESET = Incident(
     "resets its connections",
     _DEPENDENCY,
     (IncidentFault(("isolate",), 2000, is_optional=True), IncidentFault(("cut",), at=1000)),
+    blocks=(
+        TimedBlock("lost_requests", "a lost message, such as the invalidation of a cache"),
+        aimed.DROP_REQUESTS,
+    ),
+    in_races=InRaces("isolate {nodes}", (Part.END,), turn=4),
 )
 """The reset discards the messages that the isolation has held back."""
 LOST_COMMITS = Incident(
@@ -144,17 +69,40 @@ LOST_COMMITS = Incident(
         IncidentFault(("slow",), 7600, delay=80),
         *(IncidentFault(("cut",), at=1500 * n) for n in range(1, 6)),
     ),
+    blocks=(TimedBlock("lost_commits", "an answer just before the commit"), aimed.RESET_AFTER_EACH),
 )
 """The delay keeps each commit on its way for long enough that some of the resets lose one."""
 LOST_REPLIES = Incident(
     "loses its replies",
     _DEPENDENCY,
     (IncidentFault(("partition_one_way",), 1200), IncidentFault(("cut",), at=1000)),
+    blocks=(
+        TimedBlock("lost_replies", "a retry without a key"),
+        aimed.DROP_REPLIES,
+        aimed.DROP_LATER_REPLIES,
+    ),
 )
 """The requests take effect, so a caller that retries them applies them twice."""
-LONG_OUTAGE = Incident("is away for 10 s", _DEPENDENCY, (IncidentFault(_AWAY, 10_000),))
+LONG_OUTAGE = Incident(
+    "is away for 10 s",
+    _DEPENDENCY,
+    (IncidentFault(_AWAY, 10_000),),
+    blocks=(
+        TimedBlock("long_outage", "a dropped write, or a client that gives up reconnecting"),
+        aimed.OUTAGE,
+        aimed.LASTING_OUTAGE,
+    ),
+)
 RESTART = Incident(
-    "restarts", Victim.ANY, (IncidentFault(("restart",), 500),), expects_graceful_stop=True
+    "restarts",
+    Victim.ANY,
+    (IncidentFault(("restart",), 500),),
+    expects_graceful_stop=True,
+    blocks=(
+        TimedBlock("graceful_restart", "data or a job that is only in memory", FLOW_PAUSE),
+        aimed.RESTART,
+    ),
+    in_races=InRaces("restart {nodes}", (Part.WORKER, *_USED), turn=2),
 )
 CHILD_DEATH = Incident(
     "loses its child processes",
@@ -170,17 +118,35 @@ START_ALONE = Incident(
         IncidentFault(("crash", "restart"), 100, at=500, hits_callers=True),
     ),
     starts_callers_alone=True,
+    blocks=(
+        TimedBlock("callers_start_alone", "a service that tries to connect only once", 6500),
+        aimed.CRASH_IN_OUTAGE,
+    ),
 )
 CALLERS_CRASH = Incident(
     "stalls while its callers crash",
     _DEPENDENCY,
     (IncidentFault(_STALLED, 1900), IncidentFault(("crash",), 200, at=1800, hits_callers=True)),
+    blocks=(
+        TimedBlock(
+            "callers_crash", "a write that is acknowledged while it waits in a caller's memory"
+        ),
+        aimed.BLOCKED_JOB,
+    ),
 )
 """The callers start after the stall, so they need not cope with a start without it."""
 BUSY_CRASH = Incident(
     "crashes while it is busy",
     Victim.OWN,
     (IncidentFault(("pause",), 2000), IncidentFault(("crash",), 500, at=2200)),
+    blocks=(
+        TimedBlock(
+            "busy_crash",
+            "an answer before the commit, or a job that is not done again. "
+            "The pause lets work pile up",
+        ),
+        aimed.CRASH_MID_JOB,
+    ),
 )
 CRASH = Incident(
     "crashes",
@@ -188,14 +154,55 @@ CRASH = Incident(
     (IncidentFault(("crash",), 500),),
     hits_each_node=True,
     tests_internals=True,
+    blocks=(
+        TimedBlock("sudden_crash", "a commit that is written only after its answer"),
+        aimed.CRASH_AFTER_EACH,
+        aimed.VANISH_AFTER_EACH,
+        aimed.CRASH_AFTER_COMMIT,
+        aimed.CRASH_MID_WRITE,
+    ),
+    # Many caches and brokers keep nothing in a crash, and their users accept that.
+    in_races=InRaces(
+        "crash {nodes}", (Part.ENTRY_POINT, Part.WORKER, Part.RELAY, Part.SQL_SERVER), turn=3
+    ),
 )
-NEW_CONTAINER = Incident("gets a new container", Victim.ANY, (IncidentFault(("upgrade",)),))
+NEW_CONTAINER = Incident(
+    "gets a new container",
+    Victim.ANY,
+    (IncidentFault(("upgrade",)),),
+    blocks=(
+        TimedBlock("new_container", "data outside a volume. The variable forces the change"),
+        aimed.REPLACE,
+    ),
+    in_races=InRaces(
+        'upgrade {nodes} with env PLANC_REPLACED = "1"  # It gets a new container.',
+        (Part.CONTAINER_WITH_DATA,),
+        turn=5,
+    ),
+)
 NAME_MOVES = Incident(
     "moves its name to another node",
     _DEPENDENCY,
     (IncidentFault(("move_name",), outlasts_load=True),),
 )
 """The node that had the name stops, as when a host is replaced."""
+BUSY_STOP = Incident(
+    "stops gracefully under load",
+    Victim.SERVER,
+    (
+        IncidentFault(("slow",), delay=25, is_optional=True, is_background=True),
+        IncidentFault(("restart",), 500),
+    ),
+    expects_no_errors=True,
+)
+"""The delay keeps requests in progress when the signal comes, and others on their way."""
+RECREATED_KEYS = Incident(
+    "misses keys that are created again",
+    Victim.REPLICA,
+    (IncidentFault(("partition",), 3000), IncidentFault(("cut",), at=2900, is_optional=True)),
+    recreates_keys=True,
+)
+"""Without the reset, a watch would outlast the partition, and then get all that it has missed."""
 
 
 def _at_work(kinds: tuple[str, ...], length: int, trip: int = 2) -> tuple[IncidentFault, ...]:
@@ -229,8 +236,9 @@ def _replica_stall(seconds: int, trip: int, *, hits_each_node: bool = False) -> 
     )
 
 
-def _among_peers(name: str, *faults: IncidentFault) -> Incident:
-    return Incident(name, Victim.PEERS, faults, tests_internals=True)
+def _among_peers(name: str, *faults: IncidentFault, block: TimedBlock | None = None) -> Incident:
+    blocks = (block,) if block else ()
+    return Incident(name, Victim.PEERS, faults, tests_internals=True, blocks=blocks)
 
 
 FAILOVER_LIMIT = 15_000
@@ -245,29 +253,84 @@ _ONE_WAY = _deposing(("partition_one_way",), 5000)
 """Its limit is short, because followers that still hear their leader elect no other."""
 _LAG = IncidentFault(_APART, 3000, peer=Peer.FOLLOWER)
 
-LEADER_ALONE = _among_peers("has its leader cut off", _deposing(_APART))
+LEADER_ALONE = _among_peers(
+    "has its leader cut off",
+    _deposing(_APART),
+    block=TimedBlock("leader_alone", "a deposed leader that serves reads or writes"),
+)
 """The isolation of one node triggers most partition failures (Alquraan et al., OSDI 2018)."""
-FOLLOWER_ALONE = _among_peers("has a follower cut off", _LAG)
-NODE_ALONE = _among_peers("has each node cut off", IncidentFault(_APART, 5000, peer=Peer.EACH))
-DEAF_LEADER = _among_peers("has a leader that cannot receive", replace(_ONE_WAY, is_inbound=True))
-MUTE_LEADER = _among_peers("has a leader that cannot send", _ONE_WAY)
+FOLLOWER_ALONE = _among_peers(
+    "has a follower cut off",
+    _LAG,
+    block=TimedBlock("follower_alone", "a follower that is stale or never catches up"),
+)
+NODE_ALONE = _among_peers(
+    "has each node cut off",
+    IncidentFault(_APART, 5000, peer=Peer.EACH),
+    block=TimedBlock("node_alone", "a node that acts without the others"),
+)
+DEAF_LEADER = _among_peers(
+    "has a leader that cannot receive",
+    replace(_ONE_WAY, is_inbound=True),
+    block=TimedBlock("deaf_leader", "a timeout that counts as consent"),
+)
+MUTE_LEADER = _among_peers(
+    "has a leader that cannot send",
+    _ONE_WAY,
+    block=TimedBlock("mute_leader", "a leader that ignores its successor"),
+)
 DEAF_NODE = _among_peers(
     "has each node unable to receive",
     IncidentFault(("partition_one_way",), 3000, peer=Peer.EACH, is_inbound=True),
 )
-BRIDGE = _among_peers("is joined by one node only", IncidentFault(("bridge",), 5000, peer=Peer.ANY))
-STALLED_LEADER = Incident("replaces a stalled leader", Victim.REPLICATED, (_deposing(_STALLED),))
+BRIDGE = _among_peers(
+    "is joined by one node only",
+    IncidentFault(("bridge",), 5000, peer=Peer.ANY),
+    block=TimedBlock("bridge_partition", "a node that supports two leaders"),
+)
+STALLED_LEADER = Incident(
+    "replaces a stalled leader",
+    Victim.REPLICATED,
+    (_deposing(_STALLED),),
+    blocks=(TimedBlock("stalled_leader", "a lease that is trusted too long"),),
+)
 """The former leader keeps its connections, so its callers must notice its new role."""
-STALLED_NODE = _among_peers("has each node stall", IncidentFault(("pause",), 5000, peer=Peer.EACH))
+STALLED_NODE = _among_peers(
+    "has each node stall",
+    IncidentFault(("pause",), 5000, peer=Peer.EACH),
+    block=TimedBlock("stalled_node", "a stale leader that shows no role"),
+)
 TWO_FAILOVERS = _deposing(("pause",)), _deposing(_APART)
 """The first leader lags when the second is cut off, so each of three nodes gets to lead."""
-LAGGING_FOLLOWER = _among_peers("fails over to a lagging follower", _LAG, *TWO_FAILOVERS)
+LAGGING_FOLLOWER = _among_peers(
+    "fails over to a lagging follower",
+    _LAG,
+    *TWO_FAILOVERS,
+    block=TimedBlock("lagging_follower", "a leader that lacks committed writes"),
+)
 """The follower must lose the first election. Of three nodes, it alone can win the second."""
-ALL_CRASH = _among_peers("crashes on all nodes", IncidentFault(("crash",), 500, peer=Peer.ALL))
+ALL_CRASH = _among_peers(
+    "crashes on all nodes",
+    IncidentFault(("crash",), 500, peer=Peer.ALL),
+    block=TimedBlock("all_crash", "a log or a vote that is only in memory"),
+)
 ALL_LOSE_POWER = _among_peers(
-    "loses power on all nodes", IncidentFault(("lose_unsynced",), 500, peer=Peer.ALL)
+    "loses power on all nodes",
+    IncidentFault(("lose_unsynced",), 500, peer=Peer.ALL),
+    block=TimedBlock("all_lose_power", "an answer before any node's sync"),
 )
 """A hunt has this as "loses power"."""
+
+
+def _leader_behind(seconds: int, block: TimedBlock | None = None) -> Incident:
+    """The others take the leader's lease for expired while it still serves."""
+    ahead = replace(
+        _deposing(("skew",)), peer=Peer.FOLLOWERS, shift=seconds * 1000, is_with_next=True
+    )
+    name = f"has its leader cut off, {seconds} s behind"
+    return _among_peers(name, ahead, *LEADER_ALONE.faults, block=block)
+
+
 _TURN, _TURNS = 1000, 3
 """The time that each node gets, and the number of nodes. Of three, at least one is a follower."""
 _SLOW_PEERS = IncidentFault(("slow",), _TURNS * _TURN, delay=40, is_optional=True)
@@ -309,7 +372,12 @@ def _of_successor(
     return _among_peers(f"is led by a node {what}", fault)
 
 
-NEXT_LEADER_LOSES_POWER = _of_successor("that lost power", "lose_unsynced", 500)
+NEXT_LEADER_LOSES_POWER = replace(
+    _of_successor("that lost power", "lose_unsynced", 500),
+    blocks=(
+        TimedBlock("next_leader_loses_power", "a follower that confirms a write before its sync"),
+    ),
+)
 _LONG_PARTITION = IncidentFault(_APART, 45_000, peer=Peer.ANY)
 """It outlasts the usual failure detectors, which give a member up after 30 to 40 s."""
 
@@ -317,6 +385,7 @@ OPENING = (
     LEADER_ALONE,
     FOLLOWER_ALONE,
     NODE_ALONE,
+    RECREATED_KEYS,
     LOST_PEER_REPLIES,
     PEER_RESETS,
     DEAF_LEADER,
@@ -328,6 +397,7 @@ OPENING = (
     MUTE_LEADER,
     ALL_CRASH,
     RESTART,
+    BUSY_STOP,
     Incident("restarts twice while idle", _DEPENDENCY, _RESTARTS[:2], is_idle=True),
     RESET,
     STALL,
@@ -354,6 +424,9 @@ OPENING = (
         (IncidentFault(("lose_unsynced",), 500),),
         hits_each_node=True,
         tests_internals=True,
+    ),
+    _leader_behind(
+        1, TimedBlock("leader_behind", "a lease that is judged by another node's clock")
     ),
     START_ALONE,
     _replica_stall(4, trip=3),
@@ -394,6 +467,7 @@ LONG_INCIDENTS = (
     # One bit may leave a file readable, and many reach the small files beside a large one.
     replace(_of_successor("with 1 flipped bit", "flip_bits", bits=1), is_variation=True),
     replace(_of_successor("with 200 flipped bits", "flip_bits", bits=200), is_variation=True),
+    replace(_leader_behind(10), is_variation=True),
     NAME_MOVES,
     # Each cut blocks only the threads or the slots of a pool that have a connection then.
     Incident(
@@ -460,3 +534,6 @@ DURING_ACTIONS = (
     ),
 )
 """The name of each has a place for that of the action."""
+
+_ONLY_IN_PLANS = (BUSY_CRASH, NEW_CONTAINER, LOST_COMMITS, ALL_LOSE_POWER)
+INCIDENTS = (*OPENING, *LONG_INCIDENTS, *DURING_ACTIONS, *_ONLY_IN_PLANS)

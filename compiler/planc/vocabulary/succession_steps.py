@@ -8,8 +8,9 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from planc.vocabulary.faults import FAULTS
+from planc.vocabulary.incident_definition import IncidentFault, duration_text
 from planc.vocabulary.incident_steps import REJOIN, until_failover
-from planc.vocabulary.incidents import FAILOVER_LIMIT, IncidentFault, duration_text
+from planc.vocabulary.incidents import FAILOVER_LIMIT
 from planc_vocabulary.faults import DAMAGING, DOWN_KINDS
 
 _VICTIM = "next_leader"

@@ -9,250 +9,6 @@
 import planc_runtime.api as planc
 
 
-# > fault graceful_restart(service) {
-def graceful_restart(service: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "graceful_restart",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > stop service
-        planc.stop(service),
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > start service
-        planc.start(service),
-    )
-
-
-# > fault busy_crash(service) {
-def busy_crash(service: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "busy_crash",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > pause service
-        planc.pause(service),
-        # > wait 2s
-        planc.do_wait(planc.quantity("2s")),
-        # > resume service
-        planc.resume(service),
-        # > wait 200ms
-        planc.do_wait(planc.quantity("200ms")),
-        # > crash service
-        planc.crash(service),
-        # > wait 500ms
-        planc.do_wait(planc.quantity("500ms")),
-        # > start service
-        planc.start(service),
-    )
-
-
-# > fault sudden_crash(service) {
-def sudden_crash(service: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "sudden_crash",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > crash service
-        planc.crash(service),
-        # > wait 500ms
-        planc.do_wait(planc.quantity("500ms")),
-        # > start service
-        planc.start(service),
-    )
-
-
-# > fault new_container(service) {
-def new_container(service: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "new_container",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > upgrade service with env PLANC_REPLACED = "1" all at once
-        planc.upgrade(
-            service,
-            planc.version(env={"PLANC_REPLACED": "1"}),
-            at_once=True,
-        ),
-    )
-
-
-# > fault callers_crash(service, callers) {
-def callers_crash(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "callers_crash",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > pause service
-        planc.pause(service),
-        # > wait 1800ms
-        planc.do_wait(planc.quantity("1800ms")),
-        # > crash callers
-        planc.crash(callers),
-        # > wait 100ms
-        planc.do_wait(planc.quantity("100ms")),
-        # > resume service
-        planc.resume(service),
-        # > wait 100ms
-        planc.do_wait(planc.quantity("100ms")),
-        # > start callers
-        planc.start(callers),
-    )
-
-
-# > fault callers_start_alone(service, callers) {
-def callers_start_alone(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "callers_start_alone",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > stop service
-        planc.stop(service),
-        # > wait 500ms
-        planc.do_wait(planc.quantity("500ms")),
-        # > crash callers
-        planc.crash(callers),
-        # > wait 100ms
-        planc.do_wait(planc.quantity("100ms")),
-        # > start callers
-        planc.start(callers),
-        # > wait 5900ms
-        planc.do_wait(planc.quantity("5900ms")),
-        # > start service
-        planc.start(service),
-    )
-
-
-# > fault long_outage(service, callers) {
-def long_outage(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "long_outage",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > stop service
-        planc.stop(service),
-        # > wait 10s
-        planc.do_wait(planc.quantity("10s")),
-        # > start service
-        planc.start(service),
-    )
-
-
-# > fault stall(service, callers) {
-def stall(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "stall",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > pause service
-        planc.pause(service),
-        # > wait 6s
-        planc.do_wait(planc.quantity("6s")),
-        # > resume service
-        planc.resume(service),
-    )
-
-
-# > fault slow_links(service, callers) {
-def slow_links(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "slow_links",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > slow links of service by 400ms
-        planc.slow(planc.links_of(service), planc.quantity("400ms")),
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > heal service
-        planc.heal(service),
-    )
-
-
-# > fault lost_commits(service, callers) {
-def lost_commits(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "lost_commits",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > slow links of service by 80ms
-        planc.slow(planc.links_of(service), planc.quantity("80ms")),
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > cut connections of service
-        planc.cut(service),
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > cut connections of service
-        planc.cut(service),
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > cut connections of service
-        planc.cut(service),
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > cut connections of service
-        planc.cut(service),
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > cut connections of service
-        planc.cut(service),
-        # > wait 100ms
-        planc.do_wait(planc.quantity("100ms")),
-        # > heal service
-        planc.heal(service),
-    )
-
-
-# > fault lost_replies(service, callers) {
-def lost_replies(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "lost_replies",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > partition service -> callers
-        planc.partition_one_way(service, callers),
-        # > wait 1s
-        planc.do_wait(planc.quantity("1s")),
-        # > cut connections of service
-        planc.cut(service),
-        # > wait 200ms
-        planc.do_wait(planc.quantity("200ms")),
-        # > heal service
-        planc.heal(service),
-    )
-
-
-# > fault lost_requests(service, callers) {
-def lost_requests(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "lost_requests",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > isolate service
-        planc.isolate(service),
-        # > wait 1s
-        planc.do_wait(planc.quantity("1s")),
-        # > cut connections of service
-        planc.cut(service),
-        # > wait 1s
-        planc.do_wait(planc.quantity("1s")),
-        # > heal service
-        planc.heal(service),
-    )
-
-
 # > fault leader_alone(members) {
 def leader_alone(members: planc.Expr) -> planc.Action:
     # ^
@@ -356,36 +112,6 @@ def deaf_leader(members: planc.Expr) -> planc.Action:
     )
 
 
-# > fault mute_leader(members) {
-def mute_leader(members: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "mute_leader",
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > partition leader(members) -> others
-        planc.partition_one_way(planc.leader(members), planc.others()),
-        # > repeat 20 times {
-        planc.repeat(
-            20,
-            # > when not failed_over(members) {
-            planc.when(
-                planc.negate(planc.failed_over(members)),
-                [
-                    # > wait 250ms
-                    planc.do_wait(planc.quantity("250ms")),
-                ],
-            ),
-        ),
-        # > wait 1500ms
-        planc.do_wait(planc.quantity("1500ms")),
-        # > heal members
-        planc.heal(members),
-        # > wait 2s
-        planc.do_wait(planc.quantity("2s")),
-    )
-
-
 # > fault bridge_partition(members) {
 def bridge_partition(members: planc.Expr) -> planc.Action:
     # ^
@@ -432,6 +158,31 @@ def stalled_leader(members: planc.Expr) -> planc.Action:
         # > wait 2s
         planc.do_wait(planc.quantity("2s")),
     )
+
+
+# > fault stalled_node(members) {
+def stalled_node(members: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "stalled_node",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > for one_member in nodes(members) {
+        planc.do_for(
+            action
+            for one_member in planc.rounds_of("one_member", planc.nodes_of(members))
+            for action in [
+                # > pause one_member
+                planc.pause(one_member),
+                # > wait 5s
+                planc.do_wait(planc.quantity("5s")),
+                # > resume members
+                planc.resume(members),
+                # > wait 2s
+                planc.do_wait(planc.quantity("2s")),
+            ]
+        ),
+    )  # fmt: skip
 
 
 # > fault lagging_follower(members) {
@@ -488,29 +239,34 @@ def lagging_follower(members: planc.Expr) -> planc.Action:
     )
 
 
-# > fault stalled_node(members) {
-def stalled_node(members: planc.Expr) -> planc.Action:
+# > fault mute_leader(members) {
+def mute_leader(members: planc.Expr) -> planc.Action:
     # ^
     return planc.fault(
-        "stalled_node",
+        "mute_leader",
         # > wait 1500ms
         planc.do_wait(planc.quantity("1500ms")),
-        # > for one_member in nodes(members) {
-        planc.do_for(
-            action
-            for one_member in planc.rounds_of("one_member", planc.nodes_of(members))
-            for action in [
-                # > pause one_member
-                planc.pause(one_member),
-                # > wait 5s
-                planc.do_wait(planc.quantity("5s")),
-                # > resume members
-                planc.resume(members),
-                # > wait 2s
-                planc.do_wait(planc.quantity("2s")),
-            ]
+        # > partition leader(members) -> others
+        planc.partition_one_way(planc.leader(members), planc.others()),
+        # > repeat 20 times {
+        planc.repeat(
+            20,
+            # > when not failed_over(members) {
+            planc.when(
+                planc.negate(planc.failed_over(members)),
+                [
+                    # > wait 250ms
+                    planc.do_wait(planc.quantity("250ms")),
+                ],
+            ),
         ),
-    )  # fmt: skip
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > heal members
+        planc.heal(members),
+        # > wait 2s
+        planc.do_wait(planc.quantity("2s")),
+    )
 
 
 # > fault all_crash(members) {
@@ -533,23 +289,203 @@ def all_crash(members: planc.Expr) -> planc.Action:
     )
 
 
-# > fault all_lose_power(members) {
-def all_lose_power(members: planc.Expr) -> planc.Action:
+# > fault graceful_restart(service) {
+def graceful_restart(service: planc.Expr) -> planc.Action:
     # ^
     return planc.fault(
-        "all_lose_power",
+        "graceful_restart",
         # > wait 1500ms
         planc.do_wait(planc.quantity("1500ms")),
-        # > lose unsynced writes of all of members
-        planc.lose_unsynced(planc.all_of(members)),
+        # > stop service
+        planc.stop(service),
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > start service
+        planc.start(service),
+    )
+
+
+# > fault lost_requests(service, callers) {
+def lost_requests(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "lost_requests",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > isolate service
+        planc.isolate(service),
+        # > wait 1s
+        planc.do_wait(planc.quantity("1s")),
+        # > cut connections of service
+        planc.cut(service),
+        # > wait 1s
+        planc.do_wait(planc.quantity("1s")),
+        # > heal service
+        planc.heal(service),
+    )
+
+
+# > fault stall(service, callers) {
+def stall(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "stall",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > pause service
+        planc.pause(service),
+        # > wait 6s
+        planc.do_wait(planc.quantity("6s")),
+        # > resume service
+        planc.resume(service),
+    )
+
+
+# > fault long_outage(service, callers) {
+def long_outage(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "long_outage",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > stop service
+        planc.stop(service),
+        # > wait 10s
+        planc.do_wait(planc.quantity("10s")),
+        # > start service
+        planc.start(service),
+    )
+
+
+# > fault sudden_crash(service) {
+def sudden_crash(service: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "sudden_crash",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > crash service
+        planc.crash(service),
         # > wait 500ms
         planc.do_wait(planc.quantity("500ms")),
+        # > start service
+        planc.start(service),
+    )
+
+
+# > fault lost_replies(service, callers) {
+def lost_replies(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "lost_replies",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > partition service -> callers
+        planc.partition_one_way(service, callers),
+        # > wait 1s
+        planc.do_wait(planc.quantity("1s")),
+        # > cut connections of service
+        planc.cut(service),
+        # > wait 200ms
+        planc.do_wait(planc.quantity("200ms")),
+        # > heal service
+        planc.heal(service),
+    )
+
+
+# > fault callers_crash(service, callers) {
+def callers_crash(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "callers_crash",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > pause service
+        planc.pause(service),
+        # > wait 1800ms
+        planc.do_wait(planc.quantity("1800ms")),
+        # > crash callers
+        planc.crash(callers),
+        # > wait 100ms
+        planc.do_wait(planc.quantity("100ms")),
+        # > resume service
+        planc.resume(service),
+        # > wait 100ms
+        planc.do_wait(planc.quantity("100ms")),
+        # > start callers
+        planc.start(callers),
+    )
+
+
+# > fault slow_links(service, callers) {
+def slow_links(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "slow_links",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > slow links of service by 400ms
+        planc.slow(planc.links_of(service), planc.quantity("400ms")),
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > heal service
+        planc.heal(service),
+    )
+
+
+# > fault leader_behind(members) {
+def leader_behind(members: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "leader_behind",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > skew followers(members) by 1s
+        planc.skew(planc.followers(members), planc.quantity("1s")),
+        # > partition leader(members) | others
+        planc.partition(planc.leader(members), planc.others()),
+        # > repeat 60 times {
+        planc.repeat(
+            60,
+            # > when not failed_over(members) {
+            planc.when(
+                planc.negate(planc.failed_over(members)),
+                [
+                    # > wait 250ms
+                    planc.do_wait(planc.quantity("250ms")),
+                ],
+            ),
+        ),
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
         # > heal members
         planc.heal(members),
-        # > eventually within 30s ready(members)
-        planc.do_eventually(planc.is_ready(members), within=planc.quantity("30s")),
         # > wait 2s
         planc.do_wait(planc.quantity("2s")),
+    )
+
+
+# > fault callers_start_alone(service, callers) {
+def callers_start_alone(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "callers_start_alone",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > stop service
+        planc.stop(service),
+        # > wait 500ms
+        planc.do_wait(planc.quantity("500ms")),
+        # > crash callers
+        planc.crash(callers),
+        # > wait 100ms
+        planc.do_wait(planc.quantity("100ms")),
+        # > start callers
+        planc.start(callers),
+        # > wait 5900ms
+        planc.do_wait(planc.quantity("5900ms")),
+        # > start service
+        planc.start(service),
     )
 
 
@@ -681,6 +617,102 @@ def next_leader_loses_power(members: planc.Expr) -> planc.Action:
     )  # fmt: skip
 
 
+# > fault busy_crash(service) {
+def busy_crash(service: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "busy_crash",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > pause service
+        planc.pause(service),
+        # > wait 2s
+        planc.do_wait(planc.quantity("2s")),
+        # > resume service
+        planc.resume(service),
+        # > wait 200ms
+        planc.do_wait(planc.quantity("200ms")),
+        # > crash service
+        planc.crash(service),
+        # > wait 500ms
+        planc.do_wait(planc.quantity("500ms")),
+        # > start service
+        planc.start(service),
+    )
+
+
+# > fault new_container(service) {
+def new_container(service: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "new_container",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > upgrade service with env PLANC_REPLACED = "1" all at once
+        planc.upgrade(
+            service,
+            planc.version(env={"PLANC_REPLACED": "1"}),
+            at_once=True,
+        ),
+    )
+
+
+# > fault lost_commits(service, callers) {
+def lost_commits(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "lost_commits",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > slow links of service by 80ms
+        planc.slow(planc.links_of(service), planc.quantity("80ms")),
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > cut connections of service
+        planc.cut(service),
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > cut connections of service
+        planc.cut(service),
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > cut connections of service
+        planc.cut(service),
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > cut connections of service
+        planc.cut(service),
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > cut connections of service
+        planc.cut(service),
+        # > wait 100ms
+        planc.do_wait(planc.quantity("100ms")),
+        # > heal service
+        planc.heal(service),
+    )
+
+
+# > fault all_lose_power(members) {
+def all_lose_power(members: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "all_lose_power",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > lose unsynced writes of all of members
+        planc.lose_unsynced(planc.all_of(members)),
+        # > wait 500ms
+        planc.do_wait(planc.quantity("500ms")),
+        # > heal members
+        planc.heal(members),
+        # > eventually within 30s ready(members)
+        planc.do_eventually(planc.is_ready(members), within=planc.quantity("30s")),
+        # > wait 2s
+        planc.do_wait(planc.quantity("2s")),
+    )
+
+
 # > fault restart_if_failed(services, patience) {
 def restart_if_failed(services: planc.Expr, patience: planc.Expr) -> planc.Action:
     # ^
@@ -725,6 +757,133 @@ def await_answers(polls: planc.Expr) -> planc.Action:
                 ],
             ),
         ),
+    )
+
+
+# > fault restart_mid_write(service) {
+def restart_mid_write(service: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "restart_mid_write",
+        # > wait until writes_held() within 1min
+        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
+        # > wait until writes_sent() within 1s
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
+        # > stop service
+        planc.stop(service),
+        # > start service
+        planc.start(service),
+    )
+
+
+# > fault drop_requests(service, callers) {
+def drop_requests(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "drop_requests",
+        # > wait until writes_held() within 1min
+        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
+        # > isolate service
+        planc.isolate(service),
+        # > wait until writes_sent() within 1s
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
+        # > wait 500ms
+        planc.do_wait(planc.quantity("500ms")),
+        # > cut connections of service
+        planc.cut(service),
+        # > await_answers(20)
+        await_answers(planc.let("polls", 20)),
+        # > heal service
+        planc.heal(service),
+    )
+
+
+# > fault brief_stall(service, callers) {
+def brief_stall(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "brief_stall",
+        # > wait until writes_held() within 1min
+        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
+        # > pause service
+        planc.pause(service),
+        # > wait until writes_sent() within 1s
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
+        # > await_answers(120)
+        await_answers(planc.let("polls", 120)),
+        # > resume service
+        planc.resume(service),
+    )
+
+
+# > fault lasting_stall(service, callers) {
+def lasting_stall(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "lasting_stall",
+        # > wait until writes_held() within 1min
+        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
+        # > pause service
+        planc.pause(service),
+        # > wait until writes_sent() within 1s
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
+        # > wait 6s
+        planc.do_wait(planc.quantity("6s")),
+        # > resume service
+        planc.resume(service),
+    )
+
+
+# > fault brief_outage(service, callers) {
+def brief_outage(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "brief_outage",
+        # > wait until writes_held() within 1min
+        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
+        # > stop service
+        planc.stop(service),
+        # > wait until writes_sent() within 1s
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
+        # > await_answers(120)
+        await_answers(planc.let("polls", 120)),
+        # > repeat 5 times {
+        planc.repeat(
+            5,
+            # > when writes_answered() {
+            planc.when(
+                planc.writes_answered(),
+                [
+                    # > wait until writes_sent() within 1s
+                    planc.do_wait_until(
+                        planc.writes_sent(),
+                        within=planc.quantity("1s"),
+                    ),
+                    # > await_answers(4)
+                    await_answers(planc.let("polls", 4)),
+                ],
+            ),
+        ),
+        # > start service
+        planc.start(service),
+    )
+
+
+# > fault lasting_outage(service, callers) {
+def lasting_outage(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "lasting_outage",
+        # > wait until writes_held() within 1min
+        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
+        # > stop service
+        planc.stop(service),
+        # > wait until writes_sent() within 1s
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
+        # > wait 10s
+        planc.do_wait(planc.quantity("10s")),
+        # > start service
+        planc.start(service),
     )
 
 
@@ -897,248 +1056,6 @@ def crash_mid_write(service: planc.Expr) -> planc.Action:
     )
 
 
-# > fault crash_mid_job(service) {
-def crash_mid_job(service: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "crash_mid_job",
-        # > pause service
-        planc.pause(service),
-        # > repeat 5 times {
-        planc.repeat(
-            5,
-            # > wait until writes_sent() within 1s
-            planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
-            # > wait 400ms
-            planc.do_wait(planc.quantity("400ms")),
-        ),
-        # > slow links of service by 25ms
-        planc.slow(planc.links_of(service), planc.quantity("25ms")),
-        # > resume service
-        planc.resume(service),
-        # > wait 400ms
-        planc.do_wait(planc.quantity("400ms")),
-        # > crash service
-        planc.crash(service),
-        # > heal service
-        planc.heal(service),
-    )
-
-
-# > fault restart_mid_write(service) {
-def restart_mid_write(service: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "restart_mid_write",
-        # > wait until writes_held() within 1min
-        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
-        # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
-        # > stop service
-        planc.stop(service),
-        # > start service
-        planc.start(service),
-    )
-
-
-# > fault replace_mid_write(service) {
-def replace_mid_write(service: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "replace_mid_write",
-        # > wait until writes_held() within 1min
-        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
-        # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
-        # > upgrade service with env PLANC_REPLACED = "1" all at once
-        planc.upgrade(
-            service,
-            planc.version(env={"PLANC_REPLACED": "1"}),
-            at_once=True,
-        ),
-    )
-
-
-# > fault crash_in_outage(service, callers, start_time) {
-def crash_in_outage(
-    service: planc.Expr,
-    callers: planc.Expr,
-    start_time: planc.Expr,
-) -> planc.Action:
-    # ^
-    return planc.fault(
-        "crash_in_outage",
-        # > wait until writes_held() within 1min
-        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
-        # > stop service
-        planc.stop(service),
-        # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
-        # > await_answers(30)
-        await_answers(planc.let("polls", 30)),
-        # > crash callers
-        planc.crash(callers),
-        # > start callers
-        planc.start(callers),
-        # > wait start_time
-        planc.do_wait(start_time),
-        # > start service
-        planc.start(service),
-    )
-
-
-# > fault crash_with_blocked_job(service, workers) {
-def crash_with_blocked_job(service: planc.Expr, workers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "crash_with_blocked_job",
-        # > wait until writes_held() within 1min
-        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
-        # > pause workers
-        planc.pause(workers),
-        # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
-        # > await_answers(40)
-        await_answers(planc.let("polls", 40)),
-        # > partition service | workers
-        planc.partition(service, workers),
-        # > resume workers
-        planc.resume(workers),
-        # > wait 1s
-        planc.do_wait(planc.quantity("1s")),
-        # > crash workers
-        planc.crash(workers),
-        # > cut connections of service
-        planc.cut(service),
-        # > heal service
-        planc.heal(service),
-        # > start workers
-        planc.start(workers),
-    )
-
-
-# > fault brief_outage(service, callers) {
-def brief_outage(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "brief_outage",
-        # > wait until writes_held() within 1min
-        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
-        # > stop service
-        planc.stop(service),
-        # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
-        # > await_answers(120)
-        await_answers(planc.let("polls", 120)),
-        # > repeat 5 times {
-        planc.repeat(
-            5,
-            # > when writes_answered() {
-            planc.when(
-                planc.writes_answered(),
-                [
-                    # > wait until writes_sent() within 1s
-                    planc.do_wait_until(
-                        planc.writes_sent(),
-                        within=planc.quantity("1s"),
-                    ),
-                    # > await_answers(4)
-                    await_answers(planc.let("polls", 4)),
-                ],
-            ),
-        ),
-        # > start service
-        planc.start(service),
-    )
-
-
-# > fault lasting_outage(service, callers) {
-def lasting_outage(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "lasting_outage",
-        # > wait until writes_held() within 1min
-        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
-        # > stop service
-        planc.stop(service),
-        # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
-        # > wait 10s
-        planc.do_wait(planc.quantity("10s")),
-        # > start service
-        planc.start(service),
-    )
-
-
-# > fault brief_stall(service, callers) {
-def brief_stall(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "brief_stall",
-        # > wait until writes_held() within 1min
-        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
-        # > pause service
-        planc.pause(service),
-        # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
-        # > await_answers(120)
-        await_answers(planc.let("polls", 120)),
-        # > resume service
-        planc.resume(service),
-    )
-
-
-# > fault lasting_stall(service, callers) {
-def lasting_stall(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "lasting_stall",
-        # > wait until writes_held() within 1min
-        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
-        # > pause service
-        planc.pause(service),
-        # > wait until writes_sent() within 1s
-        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
-        # > wait 6s
-        planc.do_wait(planc.quantity("6s")),
-        # > resume service
-        planc.resume(service),
-    )
-
-
-# > fault reset_after_each_write(service, callers) {
-def reset_after_each_write(service: planc.Expr, callers: planc.Expr) -> planc.Action:
-    # ^
-    return planc.fault(
-        "reset_after_each_write",
-        # > slow links callers -> service by 25ms
-        planc.slow(planc.links_to(callers, service), planc.quantity("25ms")),
-        # > when count(aimed_writes()) > 0 {
-        planc.when(
-            planc.count(planc.aimed_writes()) > 0,
-            [
-                # > for one_write in aimed_writes() {
-                planc.do_for(
-                    action
-                    for one_write in planc.rounds_of("one_write", planc.aimed_writes())
-                    for action in [
-                        # > when write_acknowledged(one_write) {
-                        planc.when(
-                            planc.write_acknowledged(one_write),
-                            [
-                                # > cut connections of service
-                                planc.cut(service),
-                            ],
-                        ),
-                    ]
-                ),
-            ],
-        ),
-        # > heal service
-        planc.heal(service),
-    )  # fmt: skip
-
-
 # > fault drop_replies(service, callers) {
 def drop_replies(service: planc.Expr, callers: planc.Expr) -> planc.Action:
     # ^
@@ -1197,23 +1114,138 @@ def drop_later_replies(service: planc.Expr, callers: planc.Expr) -> planc.Action
     )  # fmt: skip
 
 
-# > fault drop_requests(service, callers) {
-def drop_requests(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+# > fault crash_with_blocked_job(service, workers) {
+def crash_with_blocked_job(service: planc.Expr, workers: planc.Expr) -> planc.Action:
     # ^
     return planc.fault(
-        "drop_requests",
+        "crash_with_blocked_job",
         # > wait until writes_held() within 1min
         planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
-        # > isolate service
-        planc.isolate(service),
+        # > pause workers
+        planc.pause(workers),
         # > wait until writes_sent() within 1s
         planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
-        # > wait 500ms
-        planc.do_wait(planc.quantity("500ms")),
+        # > await_answers(40)
+        await_answers(planc.let("polls", 40)),
+        # > partition service | workers
+        planc.partition(service, workers),
+        # > resume workers
+        planc.resume(workers),
+        # > wait 1s
+        planc.do_wait(planc.quantity("1s")),
+        # > crash workers
+        planc.crash(workers),
         # > cut connections of service
         planc.cut(service),
-        # > await_answers(20)
-        await_answers(planc.let("polls", 20)),
+        # > heal service
+        planc.heal(service),
+        # > start workers
+        planc.start(workers),
+    )
+
+
+# > fault crash_in_outage(service, callers, start_time) {
+def crash_in_outage(
+    service: planc.Expr,
+    callers: planc.Expr,
+    start_time: planc.Expr,
+) -> planc.Action:
+    # ^
+    return planc.fault(
+        "crash_in_outage",
+        # > wait until writes_held() within 1min
+        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
+        # > stop service
+        planc.stop(service),
+        # > wait until writes_sent() within 1s
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
+        # > await_answers(30)
+        await_answers(planc.let("polls", 30)),
+        # > crash callers
+        planc.crash(callers),
+        # > start callers
+        planc.start(callers),
+        # > wait start_time
+        planc.do_wait(start_time),
+        # > start service
+        planc.start(service),
+    )
+
+
+# > fault crash_mid_job(service) {
+def crash_mid_job(service: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "crash_mid_job",
+        # > pause service
+        planc.pause(service),
+        # > repeat 5 times {
+        planc.repeat(
+            5,
+            # > wait until writes_sent() within 1s
+            planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
+            # > wait 400ms
+            planc.do_wait(planc.quantity("400ms")),
+        ),
+        # > slow links of service by 25ms
+        planc.slow(planc.links_of(service), planc.quantity("25ms")),
+        # > resume service
+        planc.resume(service),
+        # > wait 400ms
+        planc.do_wait(planc.quantity("400ms")),
+        # > crash service
+        planc.crash(service),
         # > heal service
         planc.heal(service),
     )
+
+
+# > fault replace_mid_write(service) {
+def replace_mid_write(service: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "replace_mid_write",
+        # > wait until writes_held() within 1min
+        planc.do_wait_until(planc.writes_held(), within=planc.quantity("1min")),
+        # > wait until writes_sent() within 1s
+        planc.do_wait_until(planc.writes_sent(), within=planc.quantity("1s")),
+        # > upgrade service with env PLANC_REPLACED = "1" all at once
+        planc.upgrade(
+            service,
+            planc.version(env={"PLANC_REPLACED": "1"}),
+            at_once=True,
+        ),
+    )
+
+
+# > fault reset_after_each_write(service, callers) {
+def reset_after_each_write(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "reset_after_each_write",
+        # > slow links callers -> service by 25ms
+        planc.slow(planc.links_to(callers, service), planc.quantity("25ms")),
+        # > when count(aimed_writes()) > 0 {
+        planc.when(
+            planc.count(planc.aimed_writes()) > 0,
+            [
+                # > for one_write in aimed_writes() {
+                planc.do_for(
+                    action
+                    for one_write in planc.rounds_of("one_write", planc.aimed_writes())
+                    for action in [
+                        # > when write_acknowledged(one_write) {
+                        planc.when(
+                            planc.write_acknowledged(one_write),
+                            [
+                                # > cut connections of service
+                                planc.cut(service),
+                            ],
+                        ),
+                    ]
+                ),
+            ],
+        ),
+        # > heal service
+        planc.heal(service),
+    )  # fmt: skip

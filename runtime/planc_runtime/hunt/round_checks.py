@@ -5,6 +5,7 @@ A check that a late duplicate could still fail stays open, until the same check 
 holds after its bound. Asking between the rounds would disturb an idle service, and see faults.
 """
 
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from math import inf
 from typing import Any
@@ -22,6 +23,7 @@ from planc_runtime.plan.location import SourceLocation, caller_location, marked
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.plan.statements.actions import Action, Heal
 from planc_runtime.plan.statements.cross_service import Agrees, Appears
+from planc_runtime.results.fault_summary import FaultSummary
 from planc_vocabulary.result_kinds import ROUND, ResultKind
 
 _ONE_ATTEMPT = 0.3
@@ -33,6 +35,10 @@ _UNDECIDED = (ResultKind.OVERLOAD, ResultKind.SUITE_UNDECIDED, ResultKind.SUITE_
 class _EndedRound:
     faults_end: float
     end: float
+    recovery: float
+    faults: Sequence[FaultSummary]
+    first_result: int
+    """The number of results that the run had when the round began."""
 
 
 class RoundChecks(QuickChecks):
@@ -40,7 +46,7 @@ class RoundChecks(QuickChecks):
         super().__init__(*parts)
         self._recovery = recovery
         self._ended: list[_EndedRound] = []
-        self._earlier_faults = 0
+        self._earlier_faults = self._earlier_results = self._decided = 0
         self._open: dict[HeldCheck, int] = {}
         """The checks that a late duplicate can still fail, each with the index of its round."""
         self._last_held: dict[str, float] = {}
@@ -119,14 +125,29 @@ class RoundChecks(QuickChecks):
         results, faults = self._recorder.results, self._recovery.healings.faults.all
         if any(each.kind in _UNDECIDED for each in results):
             raise Inconclusive("it is unknown whether the cluster has recovered")
-        ends = (end_of(each) for each in faults[self._earlier_faults :] if each.is_disturbance)
-        self._ended.append(_EndedRound(max(ends, default=-inf), self._context.now()))
-        self._earlier_faults = len(faults)
+        own = faults[self._earlier_faults :]
+        faults_end = max((end_of(each) for each in own if each.is_disturbance), default=-inf)
+        records, now = [each.record for each in own], self._context.now()
+        self._ended.append(_EndedRound(faults_end, now, recovery, records, self._earlier_results))
+        self._earlier_faults, self._earlier_results = len(faults), len(results)
         self._recorder.emit("round", checks=len(results), recovery=recovery)
         self._emit_decided()
 
     def _emit_decided(self) -> None:
-        self._recorder.emit("decided", rounds=min([len(self._ended), *self._open.values()]))
+        decided = min([len(self._ended), *self._open.values()])
+        self._recorder.emit("decided", rounds=decided)
+        for index in range(self._decided, decided):
+            self._report_pass(index, self._ended[index])
+        self._decided = decided
+
+    def _report_pass(self, index: int, ended: _EndedRound) -> None:
+        """Tell the hunt at once, because a run that is killed publishes none of its files."""
+        listener, results = self._config.options.progress, self._recorder.results
+        if listener is None or any(e.result != "passed" for e in results[ended.first_result :]):
+            return
+        faults = [*dict.fromkeys((each.kind, each.hold.value, each.met) for each in ended.faults)]
+        times = {"recovery": ended.recovery, "end": ended.end}
+        listener({"kind": "round-passed", "index": index, "faults": faults, **times})
 
     # --- late checks ------------------------------------------------------------------------------
 

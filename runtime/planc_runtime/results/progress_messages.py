@@ -117,6 +117,18 @@ class CheckFailed:
 
 
 @dataclass(frozen=True, slots=True)
+class RoundPassed:
+    """All checks of a round have held for good. That is known even if the run is then killed."""
+
+    id: str
+    index: int = 0
+    recovery: float = 0.0
+    end: float = 0.0
+    faults: Sequence[tuple[str, str, int | None]] = ()
+    """The distinct values of `kind`, `hold` and `met` in the records of its faults."""
+
+
+@dataclass(frozen=True, slots=True)
 class ScenarioResult:
     """The verdict of one scenario. The details are in the `summary.json` of its folder."""
 
@@ -261,6 +273,7 @@ ProgressLine = (
     | Notice
     | FolderOpened
     | CheckFailed
+    | RoundPassed
     | ScenarioResult
     | ErrorInTest
     | SessionError
@@ -275,6 +288,7 @@ _TYPES: dict[str, type[ProgressLine]] = {
     "image": Notice,
     "folder": FolderOpened,
     "failing": CheckFailed,
+    "round-passed": RoundPassed,
     "end": ScenarioResult,
     "test-error": ErrorInTest,
     "trouble": SessionError,
@@ -286,7 +300,7 @@ _KINDS = {message_type: kind for kind, message_type in _TYPES.items()}
 
 
 def of_event(node_id: str, event: Mapping[str, Any]) -> ProgressLine | None:
-    """Return the message for an event of a running scenario, if a display needs one."""
+    """Return the message for an event of a running scenario, if the `planc` process needs one."""
     match event["kind"]:
         case "image":
             return Notice(node_id, event["text"], event["milestone"])
@@ -295,6 +309,9 @@ def of_event(node_id: str, event: Mapping[str, Any]) -> ProgressLine | None:
         case "failing":
             text, measured = _beginning(event["text"]), _beginning(event["measured"])
             return CheckFailed(node_id, event["line"], text, measured)
+        case "round-passed":
+            fields = event["index"], event["recovery"], event["end"], event["faults"]
+            return RoundPassed(node_id, *fields)
         case "phase":
             phase, text, spent = event["phase"], event["text"], event.get("spent")
             return ScenarioAdvanced(node_id, phase, text, run=event["run"], spent=spent)

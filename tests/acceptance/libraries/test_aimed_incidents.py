@@ -7,12 +7,12 @@ import pytest
 
 from acceptance.ground_truth.runner import run_plan
 from acceptance.libraries.test_incidents import NOTES, PLAN, SCENARIO, failures, run
-from planc.vocabulary import aimed_incidents
+from planc.vocabulary import aimed_incidents, incident_library
 from planc_runtime.results.summary import ScenarioSummary
 
 pytestmark = pytest.mark.process
 
-OF_DB = [e.name for e in aimed_incidents.ALL if e.parameters == aimed_incidents.OF_DEPENDENCY]
+OF_DB = [e.name for e in incident_library.AIMED if e.parameters == aimed_incidents.OF_DEPENDENCY]
 
 
 def run_edited(root: Path, scenario: str, old: str, new: str, bug: str = "") -> ScenarioSummary:

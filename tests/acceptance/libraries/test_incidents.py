@@ -78,7 +78,11 @@ SCENARIO = """scenario "s" {{
   final_checks()
 }}
 """
-OF_DB = ", ".join(each.name for each in incident_library.OF_DEPENDENCIES)
+OF_DB = (
+    "callers_crash, callers_start_alone, long_outage, stall, slow_links, lost_commits, "
+    "lost_replies, lost_requests"
+)
+"""A restart reconnects a caller and empties a cache, so the incidents with one come first."""
 
 
 def run(root: Path, bug: str, scenario: str) -> ScenarioSummary:

@@ -164,7 +164,8 @@ def test_a_violation_that_is_not_repeated_keeps_its_logs_and_earlier_faults(runs
     stats, _, _ = hunt(rule, budget=budget)
 
     [finding] = stats.findings
-    assert re.findall(r"pause (\w+)", finding.plan.text) == ["db1", "cache1"]
+    first, *_, last = re.findall(r"pause (\w+)", finding.plan.text)
+    assert (first, last) == ("db1", "cache1")
     assert "kept/failed_1" in finding.plan.text
     assert Path("kept/failed_1/logs/app1.log").read_text() == "the evidence"
 

@@ -16,6 +16,7 @@ from planc.execution.runner.result import RunProgress, RunResult
 from planc.hunt.exit_rule import exit_status
 from planc.hunt.time_budget import Budget
 from planc.hunt.time_shares import Account, TimeShares
+from planc.hunt.trials.trial_result import TrialResult
 
 CUT_OFF, FAILS_OVER = "web has its leader cut off", "web fails over"
 
@@ -86,6 +87,27 @@ def test_on_real_servers_the_incidents_of_the_plan_follow_the_long_ones():
 
     assert places(trials)[-1] == CUT_OFF
     assert stats.opening.missing() == stats.opening.missing(late=True) == []
+
+
+@pytest.mark.parametrize("is_simulated", [False, True])
+@pytest.mark.usefixtures("clock")
+def test_each_kind_of_incident_comes_once_before_any_comes_twice(is_simulated):
+    budget = Budget(seconds=1500, started=0.0, deterministic=is_simulated)
+    _, trials, _ = hunt(lambda _: PASSED, budget=budget)
+    episodes = (each.episode for trial in trials for each in rounds(trial) if each.episode)
+    opening = [each.incident for each in episodes if not each.is_late]
+    kinds = {each for each in opening if not each.is_variation}
+
+    assert len(opening) > len(kinds)
+    assert set(opening[: len(kinds)]) == kinds
+
+
+def test_a_failure_whose_run_is_killed_before_it_is_stored_is_no_pass():
+    killed = TrialResult("interrupted", unstored_failure="`expect x`: not x")
+    stats, _, summary = hunt(lambda each: killed if place(each) == "db stalls" else PASSED)
+
+    assert exit_status(stats) == 3
+    assert "inconclusive" in summary
 
 
 def test_each_stage_gets_its_share_of_the_time_however_long_its_runs_are(clock):

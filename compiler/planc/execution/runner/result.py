@@ -15,6 +15,7 @@ from planc_runtime.results.progress_messages import (
     Notice,
     Phase,
     PytestUnneeded,
+    RoundPassed,
     ScenarioAdvanced,
     ScenarioResult,
     ScenarioStarted,
@@ -86,6 +87,7 @@ class RunProgress:
     seed: int | None = None
     running: dict[str, RunningScenario] = field(default_factory=dict)
     outcomes: list[ScenarioResult] = field(default_factory=list)
+    rounds: list[RoundPassed] = field(default_factory=list)
     test_errors: list[ErrorInTest] = field(default_factory=list)
     error: str = ""
     """The first error that kept the run from completing."""
@@ -117,6 +119,8 @@ class RunProgress:
                 self.running[message.id].new_folder = message.path
             case CheckFailed() if message.id in self.running:
                 self.running[message.id].failures.append((now, message))
+            case RoundPassed():
+                self.rounds.append(message)
             case ScenarioResult():
                 self.running.pop(message.id, None)
                 self.time.end(message.id, now)

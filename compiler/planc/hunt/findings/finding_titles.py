@@ -1,10 +1,12 @@
 """The titles in a finding: the promise that it tests, and the occasion of each scenario."""
 
+from planc.hunt.plans.syntax_node_helpers import words_in
 from planc.hunt.trials.trial import Trial
 from planc.hunt.trials.trial_result import TrialViolation
 from planc.syntax import nodes as n
 from planc.syntax.printer import SyntaxPrinter
 from planc.syntax.traversal import walk, written_name
+from planc.vocabulary.functions import ERRORS_IN_STOP
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.multiplicities import NEVER
 from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
@@ -41,6 +43,8 @@ def promise_of(violation: TrialViolation) -> str:
             isinstance(e, n.Attribute) and e.name == "killed" for e in walk(violation.check)
         ):
             return "no SIGKILL is needed"
+        case n.Expect() if ERRORS_IN_STOP in words_in(violation.check):
+            return "no request gets 500"
     if violation.kind is ResultKind.UNEXPECTED_EXIT:
         return "no node exits"
     return violation.text.removeprefix("invariant ").removeprefix("expect ")

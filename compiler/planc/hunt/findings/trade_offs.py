@@ -22,6 +22,7 @@ from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
 from planc.vocabulary.advisories import AdvisoryKind
+from planc.vocabulary.functions import ERRORS_IN_STOP
 from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.summary import ExitSummary
 from planc_vocabulary.faults import DOWN_KINDS, FREEZING, PARTITIONS
@@ -96,6 +97,8 @@ def _kind_of_check(check: n.Node | None) -> AdvisoryKind | None:
             expectation=n.ExpectCondition(condition=n.Unary(operand=n.Attribute(name="killed")))
         ):
             return AdvisoryKind.STOP_NEEDS_SIGKILL
+        case n.Expect() if ERRORS_IN_STOP in words_in(check):
+            return AdvisoryKind.ERRORS_IN_STOP
     return None
 
 

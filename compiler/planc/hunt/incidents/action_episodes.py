@@ -12,7 +12,8 @@ from planc.hunt.scenarios.team_actions import TeamAction
 from planc.hunt.schedules.fault_schedule import Schedule, expected_end, sort_by_time
 from planc.hunt.trials.trial import Episode, Trial
 from planc.vocabulary.functions import MAJORITY_SERVES
-from planc.vocabulary.incidents import DURING_ACTIONS, Incident, Peer
+from planc.vocabulary.incident_definition import Incident, Peer
+from planc.vocabulary.incidents import DURING_ACTIONS
 
 _TAIL = 1000
 

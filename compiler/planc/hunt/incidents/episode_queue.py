@@ -27,7 +27,8 @@ from planc.hunt.schedules.trial_generator import TrialGenerator, with_more_load
 from planc.hunt.trials.trial import Trial
 from planc.hunt.trials.trial_result import UNFINISHED, TrialResult
 from planc.syntax import nodes as n
-from planc.vocabulary.incidents import NODE_ALONE, OPENING, Victim
+from planc.vocabulary.incident_definition import Victim
+from planc.vocabulary.incidents import NODE_ALONE, OPENING
 
 Batch = list[Cell]
 _MAX_ROUNDS = 60
@@ -50,6 +51,7 @@ class EpisodeQueue:
         self._is_real = backend != "sim"
         self._progress = progress
         self._keys: dict[Cell, str] = {}
+        self._kinds: Counter[object] = Counter()
         self._waiting: list[Batch] = []
         self._active: list[Batch] = []
         self._clusters = 1
@@ -81,6 +83,10 @@ class EpisodeQueue:
             cell.passed_earlier = bool(self._progress.last_passed(self._keys[cell]))
             if accepted_advisory(cell.trial) is not None:
                 cell.result = Round(EpisodeOutcome.ACCEPTED)
+        for cell in _untried(cells):
+            kind = cell.episode.incident, cell.episode.is_late, cell.is_in_plan
+            cell.repetition = self._kinds[kind]
+            self._kinds[kind] += 1
         cells = sorted(_untried(cells), key=self._turn_of)
         shared = [each for each in cells if _can_share(each)]
         # Late damage from an unclaimed fault must not count as a broken promise.
@@ -90,11 +96,11 @@ class EpisodeQueue:
         )
         self._waiting += ([each] for each in cells if each not in shared)
 
-    def _turn_of(self, cell: Cell) -> tuple[int, bool, bool, bool]:
+    def _turn_of(self, cell: Cell) -> tuple[int, bool, bool, int, bool]:
         """What the corpus has not passed for longest comes first, and what the plan has comes last.
 
-        Each kind of incident precedes the variations of all, and a long incident precedes those
-        that the opening has put off because they do not suit the topology.
+        Each kind of incident comes once before any comes twice, and the variations follow. A long
+        incident precedes those that the opening has put off because they do not suit the topology.
         """
         incident = cell.episode.incident
         is_put_off = cell.episode.is_late and incident in OPENING
@@ -103,7 +109,17 @@ class EpisodeQueue:
         is_remote &= cell.episode.is_late and not is_put_off
         last_passed = self._progress.last_passed(self._keys[cell])
         is_variation = incident.is_variation or is_remote
-        return last_passed, cell.is_in_plan, is_variation, is_put_off or is_remote
+        return last_passed, cell.is_in_plan, is_variation, cell.repetition, is_put_off or is_remote
+
+    def put_new_kinds_first(self) -> None:
+        """Give all other episodes further clusters, because the time may end before them.
+
+        In one cluster, they would precede the unclaimed faults and the other scenarios.
+        """
+        new = ([e for e in batch if e.is_new_kind] for batch in self._waiting)
+        others = ([e for e in batch if not e.is_new_kind] for batch in self._waiting)
+        parts = filter(None, (*new, *others))
+        self._waiting = sorted(parts, key=lambda batch: self._turn_of(batch[0]))
 
     def spread(self, clusters: int) -> None:
         """Divide the opening among some clusters that run at once.
@@ -116,7 +132,7 @@ class EpisodeQueue:
         planned = [[e for e in batch if e.is_in_plan] for batch in claimed]
         claimed = [[e for e in batch if not e.is_in_plan] for batch in claimed]
         unclaimed = [[e for e in batch if _is_unclaimed(e)] for batch in self._waiting]
-        firsts = (batch[0].episode for batch in self._waiting)
+        firsts = (batch[0].episode for batch in self._waiting if batch[0].is_new_kind)
         sharing = sum(not (each.is_late or each.incident.changes_cluster) for each in firsts)
         each_gets = clusters // max(sharing, 1)
         parts = [*_deal(each, each_gets) for each in (*claimed, *planned)]
@@ -152,7 +168,8 @@ class EpisodeQueue:
             count = max(_MIN_ROUNDS, sum(each <= seconds for each in ends))
             at, rest, batch = self._waiting.index(batch), batch[count:], batch[:count]
             self._waiting[at : at + 1] = [rest] if rest else []
-            for each in rest:
+            known = (e for some in self._waiting for e in some if not e.is_new_kind)
+            for each in (*rest, *known) if any(e.is_new_kind for e in rest) else rest:
                 each.has_missed_turn = True
             self._active.append(batch)
         return batch, replace(_joined(batch), reports_rounds=True)
@@ -175,7 +192,8 @@ class EpisodeQueue:
                 return batch[0].trial
             if result.verdict == "skipped" and self._drop(batch, result.unsupported_fault):
                 return None
-            if result.verdict in UNFINISHED and batch[0].episode.is_late:
+            has_passed = any(each.outcome in PASSES for each in result.rounds)
+            if result.verdict in UNFINISHED and batch[0].episode.is_late and not has_passed:
                 return None
             return self._record(batch, result)
 

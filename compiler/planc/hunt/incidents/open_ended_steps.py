@@ -2,14 +2,15 @@
 
 from collections.abc import Callable
 
+from planc.hunt.incidents.recreated_keys import recreation_steps
 from planc.hunt.plans.syntax_node_helpers import names_in
 from planc.hunt.scenarios.base_scenario import BaseScenario
 from planc.hunt.schedules.shared_clusters import is_repeatable
 from planc.hunt.trials.trial import Episode, Trial
 from planc.syntax import nodes as n
 from planc.vocabulary.functions import MAJORITY_SERVES
+from planc.vocabulary.incident_definition import Peer, duration_text
 from planc.vocabulary.incident_steps import steps_in_turn
-from planc.vocabulary.incidents import Peer
 from planc.vocabulary.succession_steps import leaderless_steps, succession_steps
 
 
@@ -25,8 +26,13 @@ def open_ended_steps(trial: Trial, episode: Episode, text: Callable[[n.Node], st
     if not can_await(trial.base) or episode.incident.has_action or not statements:
         return []
     first = faults[0]
+    [model] = (each for each in trial.base.fault_models if each.cluster == cluster)
+    if episode.incident.expects_no_errors:
+        # The load goes on for as long as the node takes to stop.
+        return [text(statements[-1]), f"wait {duration_text(faults[-1].length)}"]
+    if episode.incident.recreates_keys:
+        return [*recreation_steps(trial.base, model, first.length, [*map(text, statements)])]
     if first.peer is Peer.SUCCESSOR:
-        [model] = (each for each in trial.base.fault_models if each.cluster == cluster)
         if model.has_leader:
             return [*succession_steps(first, statements[0].kind, cluster)]
         middle = model.nodes[(len(model.nodes) - 1) // 2]

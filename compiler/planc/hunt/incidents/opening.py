@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 
 from planc.hunt.incidents.changes_of_leader import changes_of_leader
 from planc.hunt.incidents.open_ended_steps import can_await
+from planc.hunt.incidents.recreated_keys import can_recreate_keys
 from planc.hunt.plans.syntax_node_helpers import (
     GENERATED,
     OTHERS,
@@ -26,7 +27,8 @@ from planc.hunt.trials.trial import Episode, Trial
 from planc.syntax import nodes as n
 from planc.syntax.printer import SyntaxPrinter
 from planc.vocabulary import incidents
-from planc.vocabulary.incidents import Incident, IncidentFault, Peer, Victim
+from planc.vocabulary.functions import ERRORS_IN_STOP
+from planc.vocabulary.incident_definition import Incident, IncidentFault, Peer, Victim
 from planc_vocabulary.faults import BETWEEN_SIDES, DAMAGING, DOWN_KINDS
 from planc_vocabulary.hunt_faults import INCIDENT_KINDS
 
@@ -149,6 +151,8 @@ class EpisodeBuilder:
         victim, has_dependency = self.victim, self._has_dependency
         if self.incident.faults[0].peer is Peer.SUCCESSOR:
             return self._has_succession()
+        if self.incident.recreates_keys:
+            return can_await(self.base) and can_recreate_keys(self.base, victim)
         is_own = not victim.is_stock and is_repeatable(self.base)
         has_equals = len(victim.nodes) > 1 and not victim.has_leader
         return {
@@ -157,6 +161,7 @@ class EpisodeBuilder:
             Victim.OWN: is_own,
             Victim.REPLICA: is_own and (has_dependency or has_equals),
             Victim.CALLED: victim.is_called,
+            Victim.SERVER: is_own and victim.is_called and bool(self.base.operations),
             Victim.PEERS: len(victim.nodes) > 1
             and (victim.may_listen or bool(victim.dependencies)),
             Victim.REPLICATED: victim.has_leader and len(victim.nodes) > 1,
@@ -198,7 +203,8 @@ class EpisodeBuilder:
                 if entry is None:
                     return ()
                 schedule.append(entry)
-                at += length + (_TAIL if fault.peer is Peer.EACH else 0)
+                if not fault.is_with_next:
+                    at += length + (_TAIL if fault.peer is Peer.EACH else 0)
         return tuple(schedule)
 
     def _peer(self, fault: IncidentFault, node: str) -> n.Expr | None:
@@ -213,6 +219,8 @@ class EpisodeBuilder:
                 return name(node)  # The printed steps choose the node by its role.
             case Peer.LEADER if model.has_leader:
                 return call("leader", cluster)
+            case Peer.FOLLOWERS if model.has_leader:
+                return call("followers", cluster)
             case Peer.FOLLOWER | Peer.ANY if model.has_leader:
                 return any_one_of(call("followers", cluster))
             case Peer.EACH | Peer.ANY if not model.has_leader:
@@ -248,7 +256,7 @@ class EpisodeBuilder:
             if (target := self._target(kind, fault, widened, node)) is not None:
                 size = len(model.nodes) if isinstance(target, n.AllOf) else 1
                 return ScheduledFault(
-                    (0 if self.incident.is_idle else _LEAD) + fault.at,
+                    (0 if self.incident.is_idle or fault.is_background else _LEAD) + fault.at,
                     self._length(fault),
                     (self._statement(kind, fault, target),),
                     nodes_down=size * (kind in DOWN_KINDS),
@@ -291,13 +299,15 @@ class EpisodeBuilder:
     def _statement(self, kind: str, fault: IncidentFault, target: n.Expr) -> n.Fault:
         cluster = name(self.victim.cluster)
         if kind in BETWEEN_SIDES:
-            if self.incident.victim is Victim.PEERS or fault.peer is not None:
+            if self.incident.victim in (Victim.PEERS, Victim.REPLICA) or fault.peer is not None:
                 sides = (OTHERS, target) if fault.is_inbound else (target, OTHERS)
                 return n.Fault(GENERATED, kind, sides)
             callers = group(*(name(each.cluster) for each in self._callers))
             return n.Fault(GENERATED, kind, (cluster, callers))
         if kind in DAMAGING:
             return n.Fault(GENERATED, kind, (target,), pattern=n.Text(GENERATED, ("*",)))
+        if fault.shift:
+            return n.Fault(GENERATED, kind, (target,), amount=duration(fault.shift))
         if fault.delay:
             slowed = target if self.incident.victim is Victim.REPLICA else cluster
             links = n.Links(GENERATED, "of", slowed)
@@ -313,7 +323,7 @@ class EpisodeBuilder:
         is_down = any(each.nodes_down for each in schedule)
         # A node takes an unknown time to start, so the load after it is a `run` of its own.
         tail = _IDLE_TAIL if incident.is_idle else _TAIL // 2 if is_down else _TAIL
-        if incident.victim is Victim.PEERS and not is_down:
+        if (incident.victim is Victim.PEERS and not is_down) or incident.recreates_keys:
             tail = 2 * _TAIL
         if incident.faults[0].peer is Peer.SUCCESSOR:
             tail += _USUAL_FAILOVER
@@ -330,7 +340,7 @@ class EpisodeBuilder:
         if is_down and episode.is_late and incident.faults[0].peer is not Peer.SUCCESSOR:
             closing = changes_of_leader(self.base, victim, self.unsupported)
             episode = replace(episode, closing=() if victim.is_stock else closing)
-        kinds = incident.faults[-1].kinds
+        kinds = incident.faults[0 if incident.faults[0].is_with_next else -1].kinds
         is_extra = len(kinds) == 1 and kinds[0] in victim.unclaimed | victim.unclaimed_in_incidents
         most_down = max(each.nodes_down for each in schedule)
         is_extra |= incident.victim is Victim.PEERS and most_down > victim.max_down
@@ -370,6 +380,8 @@ class EpisodeBuilder:
             yield _block(f"when not {node}.running", f"start {node}", _ready(victim))
         if incident.expects_graceful_stop and not victim.is_stock:
             yield f"expect not {node}.killed"
+        if incident.expects_no_errors:
+            yield f"expect {ERRORS_IN_STOP}({node}) == 0"
         if is_down:
             yield _ready(victim)
         if incident.starts_callers_alone:

@@ -9,7 +9,8 @@ from planc.hunt.findings.standing import Standing
 from planc.hunt.incidents.opening_rounds import EpisodeOutcome, Round
 from planc.hunt.markdown_text import as_text
 from planc.hunt.trials.trial import Episode, Trial
-from planc.vocabulary.incidents import LONG_INCIDENTS, OPENING, Incident
+from planc.vocabulary.incident_definition import Incident
+from planc.vocabulary.incidents import LONG_INCIDENTS, OPENING
 
 _CORNER = "recovery time after a service ..."
 _WIDTH = 120
@@ -33,6 +34,14 @@ class Cell:
     """Whether it only repeats what a scenario of the plan does."""
     has_missed_turn: bool = False
     """Whether it did not fit into the time of the cluster that was to have it."""
+    repetition: int = 0
+    """The number of episodes before it that have its incident, at other nodes or other loads."""
+
+    @property
+    def is_new_kind(self) -> bool:
+        """Whether neither the plan, the corpus nor an earlier episode has such an incident."""
+        is_known = self.repetition or self.is_in_plan or self.passed_earlier
+        return not (is_known or self.episode.incident.is_variation)
 
     @property
     def is_earlier(self) -> bool:

@@ -1,7 +1,7 @@
 """Reader of the result of each episode, or random schedule, in a run that has several."""
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from enum import Enum
 from pathlib import PurePosixPath
@@ -12,6 +12,7 @@ from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc_runtime.results.events import DecidedEvent, Event, RoundEvent
 from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.progress_messages import RoundPassed
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_vocabulary.faults import DOWN_KINDS
 from planc_vocabulary.result_kinds import ROUND, ResultKind
@@ -109,11 +110,7 @@ def read_rounds(
             *range(len(finished), began),
             *(e for e in applied if e >= decided),
         },
-        EpisodeOutcome.INDETERMINATE: rounds_of(
-            each for each in faults if each.hold == "indeterminate"
-        ),
-        EpisodeOutcome.PASSED: rounds_of(each for each in faults if is_proven(each)),
-        EpisodeOutcome.NO_EFFECT: rounds_of(faults),
+        **{outcome: rounds_of(filter(test, faults)) for outcome, test in _BY_FAULTS.items()},
         # A run that was killed has not stored its faults.
         EpisodeOutcome.NO_TARGET: set(range(began if summary.duration else 0)),
     }
@@ -130,6 +127,32 @@ def read_rounds(
 def is_proven(fault: FaultSummary) -> bool:
     """Return whether a fault is known to have been applied, and may have had an effect."""
     return fault.hold == "installed" and (fault.met != 0 or fault.kind in DOWN_KINDS)
+
+
+_BY_FAULTS: dict[EpisodeOutcome, Callable[[FaultSummary], bool]] = {
+    EpisodeOutcome.INDETERMINATE: lambda fault: fault.hold == "indeterminate",
+    EpisodeOutcome.PASSED: is_proven,
+    EpisodeOutcome.NO_EFFECT: lambda _: True,
+}
+"""A round whose checks have held gets the first of these that applies to one of its faults."""
+
+
+def reported_rounds(passes: Sequence[RoundPassed], total: int) -> tuple[Round, ...]:
+    """Return the rounds of a run that has stored nothing, up to the one after its last pass."""
+    rounds = {each.index: Round(_outcome_of(each), each.recovery, each.end) for each in passes}
+    began = min(max(rounds) + 2, total) if rounds else 0
+    return tuple(rounds.get(at, Round(EpisodeOutcome.NOT_TRIED)) for at in range(began))
+
+
+def _outcome_of(passed: RoundPassed) -> EpisodeOutcome:
+    faults = [
+        FaultSummary.model_validate(
+            {"name": "", "start": 0, "kind": kind, "hold": hold, "met": met}
+        )
+        for kind, hold, met in passed.faults
+    ]
+    outcomes = (outcome for outcome, test in _BY_FAULTS.items() if any(map(test, faults)))
+    return next(outcomes, EpisodeOutcome.NO_TARGET)
 
 
 def _culprit(summary: ScenarioSummary, with_faults: set[int], last: int) -> int:

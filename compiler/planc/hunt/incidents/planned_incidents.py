@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from planc.hunt.scenarios.base_scenario import BaseScenario
 from planc.hunt.trials.trial import Episode, Trial
 from planc.syntax import nodes as n
-from planc.vocabulary.incidents import Incident, Peer
+from planc.vocabulary.incident_definition import Incident, Peer
 
 
 def is_in_plan(trial: Trial, episode: Episode, bases: Sequence[BaseScenario]) -> bool:
@@ -22,8 +22,7 @@ def is_in_plan(trial: Trial, episode: Episode, bases: Sequence[BaseScenario]) ->
 
 def _calls_library(base: BaseScenario, trial: Trial, episode: Episode) -> bool:
     called = (each for each, cluster in base.library_incidents if cluster == episode.victim)
-    # The library makes some incidents longer than the hunt does, so their names are compared.
-    return any(e.name == episode.incident.name or _is_same_outage(e, trial) for e in called)
+    return any(e == episode.incident or _is_same_outage(e, trial) for e in called)
 
 
 def _is_same_outage(called: Incident, trial: Trial) -> bool:

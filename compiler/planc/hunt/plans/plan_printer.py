@@ -192,12 +192,15 @@ class _PlanPrinter:
         load = replace(load, workloads=()) if episode.incident.is_idle else load
         faults = self._load(load, trial.load_duration, trial.schedule)
         if steps := open_ended_steps(trial, episode, self._syntax.text):
-            faults = self._load_during(load, trial.schedule[0].at, steps)
+            faults = self._load_during(load, trial.schedule, steps)
         yield from episode_statements(episode, faults)
 
-    def _load_during(self, load: Load, at: int, steps: Sequence[str]) -> Iterator[str]:
+    def _load_during(self, load: Load, schedule: Schedule, steps: Sequence[str]) -> Iterator[str]:
+        """The steps take the place of the schedule, except for its background."""
+        at = next(each.at for each in schedule if not each.is_background)
         [line] = self._load(replace(load, invariants=()), None, ())
         yield from (f"{line} {{", *map(self._syntax.text, load.invariants))
+        yield from (self.fault(each) for each in schedule if each.is_background)
         yield from (f"at {self._time(at)} {{", *steps, "}", "}")
 
     def _step(self, step: Step) -> Iterator[str]:

@@ -18,7 +18,7 @@ from planc.syntax import nodes as n
 from planc.syntax.printer.node_printer import Sources
 from planc.syntax.traversal import walk
 from planc.vocabulary.advisories import AdvisoryKind
-from planc.vocabulary.incidents import Incident
+from planc.vocabulary.incident_definition import Incident
 
 DEFAULT_LOAD_SECONDS = 10
 """The duration of a load whose own duration is not a literal."""

@@ -4,10 +4,8 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.vocabulary import incident_library
-from planc.vocabulary.incidents import Incident
+from planc.vocabulary.incident_definition import Incident
 from planc_host import bundled_libraries
-
-_BLOCKS = {each.name: each.incident for each in incident_library.ALL}
 
 
 def library_incidents(plan: m.Plan, scenario: m.Scenario) -> Iterator[tuple[Incident, str]]:
@@ -16,8 +14,9 @@ def library_incidents(plan: m.Plan, scenario: m.Scenario) -> Iterator[tuple[Inci
         if not isinstance(use, m.FaultUse):
             continue
         path, _, block = use.key.rpartition("#")
-        if bundled_libraries.written(path) != incident_library.PATH or block not in _BLOCKS:
+        incident = incident_library.TIMED.get(block)
+        if bundled_libraries.written(path) != incident_library.PATH or incident is None:
             continue
         match use.arguments[0]:
             case m.Reference(means="cluster", name=cluster):
-                yield _BLOCKS[block], cluster
+                yield incident, cluster

@@ -45,6 +45,10 @@ class SentOperation:
     """Whether it is a flow with an `expect`."""
     sends: tuple[str, ...] = ()
     """The operations that it calls if it is a flow, also through other flows."""
+    client: str = ""
+    """The name of its client in a generated plan."""
+    roles: tuple[str, ...] = ()
+    """What each of its parameters is, such as "key"."""
 
 
 def sent_operations(
@@ -75,6 +79,8 @@ def _of_workload(
     key_name = keys.name.id if keys and keys.name else own_name
     values = next((each for each in node.body if isinstance(each, n.Values)), None)
     common = [text(each) for each in node.body if _is_common(each)]
+    clients = (e for e in node.body if isinstance(e, n.Setting) and e.word == "client")
+    client_name = next((text(each.arguments[0]) for each in clients), "")
     shares = dict(workload.mix)
     for operation in (each for each in client.operations if not shares or shares.get(each.name)):
         meaning = infer_from_names(operation.name, operation.parameters)
@@ -96,6 +102,8 @@ def _of_workload(
             (*common, *own, *large),
             operation.has_check,
             _called(client, operation.name),
+            client_name,
+            meaning.roles,
         )
 
 

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from planc.hunt.scenarios.base_scenario import BaseScenario
 from planc.hunt.schedules.fault_schedule import Schedule
 from planc.syntax import nodes as n
-from planc.vocabulary.incidents import Incident
+from planc.vocabulary.incident_definition import Incident
 from planc_runtime.results.failure_points import Exploration
 
 

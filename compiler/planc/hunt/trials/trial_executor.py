@@ -33,6 +33,7 @@ from planc.hunt.trials.trial_result import (
     TrialResult,
     read_interrupted_run,
     read_trial_result,
+    with_reported_results,
 )
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
@@ -257,10 +258,11 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
         if not result.progress.needs_pytest:
             self._without_pytest.add(folder)
         if result.interrupted:
-            return read_interrupted_run(trial, plan, request.reports)
+            return read_interrupted_run(trial, plan, request.reports, result.progress)
         if not result.outcomes:
             reason = why_no_result(result, request.reports)
-            return TrialResult("error", reason=reason, folder=request.reports)
+            error = TrialResult("error", reason=reason, folder=request.reports)
+            return with_reported_results(error, trial, result.progress)
         outcome = result.outcomes[-1]
         return read_trial_result(trial, plan, outcome, request.reports / outcome.folder)
 

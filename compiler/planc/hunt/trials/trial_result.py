@@ -6,12 +6,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePosixPath
 
+from planc.execution.runner.result import RunProgress
 from planc.execution.runner.violation_classification import SAFETY
 from planc.hunt.incidents.opening_rounds import (
     EpisodeOutcome,
     Round,
     is_in_rounds,
     read_rounds,
+    reported_rounds,
     undecided_in_rounds,
 )
 from planc.hunt.plans.syntax_node_helpers import CHECKS
@@ -153,6 +155,8 @@ class TrialResult:
     """Whether a test command could not pass twice without a fault."""
     left_out: tuple[tuple[str, str], ...] = ()
     """The tests of such commands that the run ignored, each with the reason."""
+    unstored_failure: str = ""
+    """What a run had announced as failed, if it was killed before it could store the evidence."""
 
     @property
     def failed_round(self) -> int:
@@ -258,7 +262,9 @@ def read_trial_result(
     )
 
 
-def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialResult:
+def read_interrupted_run(
+    trial: Trial, plan: PlanFile, reports: Path, progress: RunProgress
+) -> TrialResult:
     """Return the result of a run that was stopped, with the violations that it had recorded."""
     for path in reports.rglob("summary.json"):
         if (summary := ScenarioSummary.find(path.parent)) is None:
@@ -282,7 +288,16 @@ def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialRe
                 rounds=rounds,
                 left_out=_left_out(summary),
             )
-    return TrialResult("interrupted")
+    return with_reported_results(TrialResult("interrupted"), trial, progress)
+
+
+def with_reported_results(result: TrialResult, trial: Trial, progress: RunProgress) -> TrialResult:
+    """Add what a run that has left no files had reported while it ran."""
+    rounds = reported_rounds(progress.rounds, len(trial.earlier) + 1)
+    failures = (failure for each in progress.running.values() for _, failure in each.failures)
+    failure = next((f"`{each.text}`: {_printable(each.measured)}" for each in failures), "")
+    fault_count = sum(len(each.faults) for each in progress.rounds)
+    return replace(result, rounds=rounds, fault_count=fault_count, unstored_failure=failure)
 
 
 def _rounds(

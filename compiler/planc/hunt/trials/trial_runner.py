@@ -74,9 +74,15 @@ class TrialRunner:
         if not may_search(seconds):
             return TrialResult(NOT_STARTED)
         try:
-            return self._run(trial, None, may_search, seconds)
+            result = self._run(trial, None, may_search, seconds)
         except InvalidTrialError as error:
             return TrialResult("error", reason=str(error))
+        failure = result.unstored_failure if result.verdict == "interrupted" else ""
+        # The loop of the failure points has its own journal.
+        if not failure or trial.exploration is not None or self.is_satisfied:
+            return result
+        reason = f"a check failed, but the run was stopped before it stored why: {failure}"
+        return replace(result, verdict="inconclusive", reason=reason)
 
     def replay(
         self, trial: Trial, finding: PlanFile | None = None, *, is_required: bool = False

@@ -4,12 +4,14 @@ import json
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from itertools import product
 from typing import NamedTuple
 
 from planc.init.binding.credentials import LONG
 from planc.init.binding.shapes import is_trivial
 from planc.init.binding.steps import Fixed, MadeUp, Step
 from planc.init.recorded_plan.call_printer import CallPrinter
+from planc.init.recorded_plan.race_incidents import race_statements
 from planc.init.recorded_plan.reach import reach_of
 from planc.init.recorded_plan.read_effects import changed_tables, only_keeps_books
 from planc.init.recorded_plan.replayed_recording import Purpose, ReplayedRecording, ReplayedRequest
@@ -17,9 +19,9 @@ from planc.init.starting.stack_facts import has_containers, long_running
 from planc.init.starting.stack_names import StackNames
 from planc.syntax.printer import comment, literal
 from planc.tools.format import NotFormatted, format_source
+from planc.vocabulary.incident_definition import Part
 from planc_formats.compose.stack import Stack, plan_name
 from planc_runtime.clients.outcome import REPEATS
-from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.overlaps import BOOKKEEPING, JOB, SKIPPED, UNTESTED
 
 _ALIKE = 3
@@ -165,24 +167,18 @@ class RecordedPlan:
         writes = sum(request.purpose is Purpose.WRITE for request in self.replayed.writes)
         seconds = min(max(_ALL_STALLS // max(writes, 1), _SHORTEST_STALL), _LONGEST_STALL)
         servers = [each for each in stores.sql_servers if each not in self._entry_points]
-        reach, missing = self._reach, self._missing.keys()
-        can_pause = FAULTS["pause"].capability not in missing
-        can_isolate = missing.isdisjoint(FAULTS[each].capability for each in ("isolate", "cut"))
-        yield from (f"crash {group(service)}" for service in self._entry_points)
-        for worker in map(group, reach.workers):
-            yield from (f"restart {worker}", f"crash {worker}")
-        for service in (*reach.relays, *reach.ends, *servers):
-            if can_pause:
-                yield f"pause {group(service)} for {seconds}s"
-            yield f"restart {group(service)}"
-            # Many caches and brokers keep nothing in a crash, and their users accept that.
-            if service not in reach.ends:
-                yield f"crash {group(service)}"
-            elif can_isolate:
-                yield f"isolate {group(service)}"
-        if has_containers(self._stack):
-            for service in map(group, servers or self._entry_points):
-                yield f'upgrade {service} with env PLANC_REPLACED = "1"  # It gets a new container.'
+        holders = (servers or self._entry_points) if has_containers(self._stack) else ()
+        services = {
+            Part.ENTRY_POINT: self._entry_points,
+            Part.WORKER: self._reach.workers,
+            Part.RELAY: self._reach.relays,
+            Part.END: self._reach.ends,
+            Part.SQL_SERVER: servers,
+            Part.CONTAINER_WITH_DATA: holders,
+        }
+        for part, some in services.items():
+            for service, statement in product(some, race_statements(part, self._missing.keys())):
+                yield statement.format(nodes=group(service), seconds=seconds)
 
     def text(self, use: str) -> str:
         """`use` is the plan's `use` statement, without an alias."""

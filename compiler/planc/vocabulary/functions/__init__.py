@@ -25,6 +25,7 @@ FUNCTIONS = {function.name: function for topic in TOPICS.values() for function i
 SCHEMA_FILE = "schema_file"
 """The function that the compiler evaluates. The generated module contains its result."""
 COOKIE = "cookie"
+ERRORS_IN_STOP = "errors_in_stop"
 MAJORITY_SERVES = "majority_serves"
 AIMING = frozenset(each.name for each in aiming.DEFINITIONS)
 """The functions that steer the loads of their scenario."""

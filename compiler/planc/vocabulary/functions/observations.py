@@ -148,6 +148,19 @@ DEFINITIONS = (
         fetches=True,
     ),
     FunctionDefinition(
+        "errors_in_stop(T)",
+        ("nodes",),
+        "number",
+        "Returns how many requests of the loads the node has answered with 500 during its last "
+        "`stop` or `restart`. An operation that got 500 just before the signal is left out.",
+        """
+        restart shop
+        expect errors_in_stop(shop) == 0
+        """,
+        needs="world",
+        fetches=True,
+    ),
+    FunctionDefinition(
         "failed_over(C)",
         ("nodes",),
         "bool",

@@ -107,6 +107,7 @@ class FinalReads:
                 continue
             written, first = self._written(workload), len(self.oplog.history)
             optional = self._never_acknowledged(workload, written)
+            written = [*dict.fromkeys((*written, *self._written_by_calls(workload)))]
             server = probe.node or self._known_server(workload, reader)
             if each_node:
                 await self._read_at_each_node(reader, written, optional)
@@ -371,6 +372,18 @@ class FinalReads:
         reads = {name for name, o in workload.client.operations.items() if o.meaning.verb == "read"}
         writes = (o for o in self.oplog.history if o.workload == workload.name and o.f not in reads)
         return list(dict.fromkeys((key,) for each in writes for key in _changed_keys(each)))
+
+    def _written_by_calls(self, workload: Workload) -> Iterator[Arguments]:
+        """Yield the keys in a workload's range that a call has changed, even if no load has."""
+        client = self._reading_client(workload)
+        if not (self.oplog.has_steps and client and keyed_read(client)):
+            return
+        for each in self.oplog.history.without_probes():
+            is_call = not each.workload and each.succeeded and each.f in workload.client.operations
+            if is_call and each.cluster in (None, workload.on.name):
+                is_own = str(each.key).rpartition("-")[0] == workload.key_name
+                if is_own and normalize_operation(each).f in _VERIFIABLE:
+                    yield (each.key,)
 
     async def read_called(self, turn: int | None = None) -> list[History]:
         """Read back the keys that only calls wrote; return their history, one for each cluster.

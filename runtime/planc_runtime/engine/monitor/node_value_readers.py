@@ -26,6 +26,7 @@ from planc_runtime.plan.expressions.expr import Qualified, Refuted
 from planc_runtime.plan.values.evaluation_errors import Missing, NodeDown, NotNodes, NotObserved
 from planc_runtime.plan.values.nodeset import Each, NodeSet, NodeView
 lazy from planc_runtime.engine.monitor import failovers, majority_service
+lazy from planc_runtime.engine.monitor.errors_in_stops import errors_in_last_stop
 lazy from planc_runtime.engine.monitor.leader_changes import takeovers, without_first_claims
 lazy from planc_runtime.engine.monitor.prometheus_parser import InvalidMetrics, sample_sum
 
@@ -59,6 +60,7 @@ class ValueReaders:
         return {
             "python": self._python,
             "ready": self._ready,
+            "errors_in_stop": partial(_of_each, self._errors_in_stop),
             "failed_over": self._failed_over,
             "majority_serves": self._majority_serves,
             "memory": partial(_of_each, partial(self._resource, "memory")),
@@ -81,6 +83,10 @@ class ValueReaders:
             if not await self.readiness.is_ready(node):
                 return False
         return bool(nodes)
+
+    async def _errors_in_stop(self, node: ClusterNode) -> int:
+        stops = (e.record for e in self.faults.all if e.is_disturbance and node in e.nodes)
+        return errors_in_last_stop(node.display_name, stops, self.oplog.history.operations)
 
     async def _failed_over(self, target: NodeSet) -> bool:
         nodes = [self.topology.node_on(node.placement.name) for node in target]

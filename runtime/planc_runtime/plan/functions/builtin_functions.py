@@ -617,6 +617,11 @@ def connections(target: Any) -> Expr:
     return Probe("connections", (AsNodes(target),))
 
 
+def errors_in_stop(target: Any) -> Expr:
+    """Return how many requests a node has answered with 500 during its last graceful stop."""
+    return Probe("errors_in_stop", (AsNodes(target),))
+
+
 def failed_over(target: Any) -> Expr:
     """Return whether a new leader has served since the last fault began."""
     return Probe("failed_over", (AsNodes(target),))

@@ -12,7 +12,7 @@ from planc.hunt.scenarios.base_scenario_loader import load_base_scenarios
 from planc.hunt.trials.trial import Trial
 from planc.hunt.trials.trial_executor import local_executor
 from planc.project.project import Project
-from planc.vocabulary.incidents import Victim
+from planc.vocabulary.incident_definition import Victim
 
 pytestmark = pytest.mark.process
 PLAN = """plan "Leases"
