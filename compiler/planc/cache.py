@@ -130,13 +130,28 @@ class Cache:
 
     def get(self, plan: str) -> CacheEntry | None:
         """Return the entry for a plan, or None if it is missing or any input has changed."""
+        if (current := self._current(plan)) is None:
+            return None
+        state, _, text = current[1].partition("\n")
+        return CacheEntry(state, text)
+
+    def get_derived(self, plan: str, topic: str) -> str | None:
+        """Return a text that follows from the inputs of a plan, unless one of those has changed."""
+        if (current := self._current(plan)) is None:
+            return None
+        return self._entries.read(f"{_entry_name(plan)}-{topic}", (self.compiler, current[0]))
+
+    def put_derived(self, plan: str, topic: str, text: str) -> None:
+        """Store such a text, if the plan has an entry."""
+        if (current := self._current(plan)) is not None:
+            self._entries.write(f"{_entry_name(plan)}-{topic}", (self.compiler, current[0]), text)
+
+    def _current(self, plan: str) -> tuple[str, str] | None:
+        """Return the list of inputs and the rest of an entry that is valid."""
         if (cached := self._entries.read(_entry_name(plan), (self.compiler, plan))) is None:
             return None
         head, _, rest = cached.partition("\n\n")
-        if not all(map(self._is_current, head.splitlines())):
-            return None
-        state, _, text = rest.partition("\n")
-        return CacheEntry(state, text)
+        return (head, rest) if all(map(self._is_current, head.splitlines())) else None
 
     def _is_current(self, line: str) -> bool:
         if line not in self._checked:

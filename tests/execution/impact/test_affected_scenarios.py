@@ -6,6 +6,8 @@ from pathlib import Path
 import pytest
 from coverage import CoverageData
 
+from planc import pipeline
+from planc.analysis import Analyzer
 from planc.errors import UsageError
 from planc.execution.impact.affected_scenarios import PlannedRun, analyze_impact
 from planc.execution.impact.line_coverage_store import RunConditions, record_measurements
@@ -219,3 +221,26 @@ def test_first_executed_difference() -> None:
 def test_all_import_forms_are_found() -> None:
     text = "\ufeffimport a; import b\nif a: from c import (d,  # (e)\n f)\nfrom .g import \\\n h\n"
     assert {name for name, _ in imports(text.encode(), "x.py")} == {"a", "b", "c.d", "c.f", "g.h"}
+
+
+def test_only_the_edited_plan_is_analysed(monkeypatch: pytest.MonkeyPatch) -> None:
+    commit({"plans/other.plan": PLAN.replace("Systems", "Others")})
+    project, analysed, analyse = Project.find(), list[str](), Analyzer.plan
+
+    def affected() -> set[tuple[str, str]]:
+        compiled = compiled_plans(pipeline.compile()).plans
+        with monkeypatch.context() as patch:
+            patch.setattr(
+                Analyzer, "plan", lambda *given: analysed.append(given[1]) or analyse(*given)
+            )
+            return set(analyze_impact(project, "main", compiled).scenarios)
+
+    write({"plans/systems.plan": PLAN.replace(">= 1", ">= 0")})
+    assert affected() == {("plans/systems.plan", "sell")}
+    first = analysed.count("plans/other.plan")
+    write({"src/shop/table.csv": "2\n"})
+    assert ("plans/other.plan", "buy") in affected()
+    analysed.clear()
+    assert ("plans/other.plan", "buy") in affected()
+    # `diff` reads a plan that names a file, but its dependencies are not derived again.
+    assert analysed.count("plans/other.plan") == first <= 2

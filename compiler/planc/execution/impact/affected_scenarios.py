@@ -19,6 +19,7 @@ from planc.execution.impact.file_kinds import is_in_folder
 from planc.execution.impact.line_coverage_store import RunConditions, load_measurements
 from planc.execution.impact.scenario_dependencies import find_dependencies
 from planc.execution.impact.work_tree import WorkTree
+from planc.pipeline.compiler import Compilation
 from planc.pipeline.diff_snapshots import snapshots
 from planc.project.project import CompiledPlan, Project
 from planc.tools.diff import Change, Verdict, compare
@@ -155,8 +156,11 @@ def _add_file_changes(
     """Add the scenarios that depend on changed files. Return the plans whose text or libraries
     changed.
     """
-    if not changes.all:
-        return set()
+    # If only plans have changed, the dependencies of the others cannot matter.
+    if not changes.files:
+        compiled = Compilation(str(tree.root)).results(tree.root / plan.source for plan in plans)
+        inputs = {each.path: {each.path, *each.uses} for each in compiled.plans}
+        return {plan for plan, files in inputs.items() if not files.isdisjoint(changes.all)}
     by_scenario = find_dependencies(tree, paths, [plan.source for plan in plans])
     changes.index_names(by_scenario.values())
     measurements = load_measurements(run.reports)
