@@ -86,6 +86,8 @@ class Analyzer:
         self.files: dict[str, FileSymbols] = {}
         """The names of each file. For a plan with configurations, they are those of the first."""
         self.configured: dict[str, list[tuple[Configuration, FileSymbols]]] = {}
+        self.analysed_once: dict[str, set[int]] = {}
+        """For each plan, the offsets of the scenarios that only its first configuration needs."""
         self.checked: set[str] = set()
         """The files whose declarations have been checked against the limits."""
         self.unused_values: set[Span] = set()
@@ -425,8 +427,12 @@ class Analyzer:
     def scenarios(self, file: SourceTree, symbols: FileSymbols) -> tuple[m.Scenario, ...]:
         nodes = [node for node in file.tree.declarations if isinstance(node, n.Scenario)]
         self.check_titles(nodes)
+        is_first = symbols is self.files[file.path]
+        omitted = () if is_first else self.analysed_once.get(file.path, ())
         return tuple(
-            scenario(self.resolver, node, symbols, position) for position, node in enumerate(nodes)
+            scenario(self.resolver, node, symbols, position)
+            for position, node in enumerate(nodes)
+            if node.span.start not in omitted
         )
 
     def check_titles(self, nodes: list[n.Scenario]) -> None:

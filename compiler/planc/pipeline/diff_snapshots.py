@@ -22,6 +22,7 @@ from planc.pipeline.build import Build
 from planc.pipeline.diff_check_code import MAY_HAVE_CHECK_CODE, CheckFiles
 from planc.pipeline.plan_discovery import SUFFIX, find_plans, plans_below
 from planc.pipeline.project_diagnostics import code_of
+from planc.pipeline.untouched_scenarios import untouched_scenarios
 from planc.source import SourceFile, Span
 from planc.syntax import nodes as n
 from planc.tools.diff import Snapshot
@@ -75,12 +76,17 @@ def snapshots(
     trees = old_tree or FolderTree(old_root), FolderTree(new_root)
     checks = CheckFiles(*trees)
     named = _command_files(trees[0], old_root), _command_files(trees[1], new_root)
-    changed_paths = _changed_plans(sides[0], sides[1], plans[0], plans[1], named)
+    *changed_paths, only_edited = _changed_plans(sides[0], sides[1], plans[0], plans[1], named)
+    builds = Build(sides[0], None), Build(sides[1], None)
+    for path in only_edited:
+        untouched = untouched_scenarios(*(each.project.load(path).tree for each in builds))
+        for build, offsets in zip(builds, untouched, strict=True):
+            build.analyzer.analysed_once[path] = offsets
     total = len(changed_paths[0]) + len(changed_paths[1])
     tolerated = set(map(code_of, _READABLE_DESPITE))
-    first = _snapshot(sides[0], changed_paths[0], lambda done: progress(done, total), tolerated)
+    first = _snapshot(builds[0], changed_paths[0], lambda done: progress(done, total), tolerated)
     second = _snapshot(
-        sides[1], changed_paths[1], lambda done: progress(len(changed_paths[0]) + done, total)
+        builds[1], changed_paths[1], lambda done: progress(len(changed_paths[0]) + done, total)
     )
     first, second = checks.with_checks(*_with_code(first, second, sides))
     first, second = replace(first, files=named[0]), replace(second, files=named[1])
@@ -116,7 +122,7 @@ def _with_code(old: Snapshot, new: Snapshot, sides: Sequence[Inputs]) -> tuple[S
 
 def snapshot(root: str, paths: Iterable[str]) -> Snapshot:
     """Resolve the plans at `paths`, relative to the root, with the sources of their libraries."""
-    return _snapshot(Inputs(root), paths, lambda done: None)
+    return _snapshot(Build(Inputs(root), None), paths, lambda done: None)
 
 
 def _plans(root: str, old_root: str, paths: Sequence[str]) -> list[str]:
@@ -158,12 +164,11 @@ def _removed(root: str) -> dict[str, m.Suppression]:
 
 
 def _snapshot(
-    inputs: Inputs,
+    build: Build,
     paths: Iterable[str],
     progress: Callable[[int], None],
     tolerated: Container[str] = (),
 ) -> Snapshot:
-    build = Build(inputs, None)
     plans, libraries, broken = {}, {}, {}
     for done, path in enumerate(paths, 1):
         model = build.analyzer.plan(path)
@@ -213,22 +218,27 @@ def _changed_plans(
     old_plans: Sequence[str],
     new_plans: Sequence[str],
     named: tuple[CommandFiles, CommandFiles],
-) -> tuple[list[str], list[str]]:
-    """Return, for each version, the plans whose bytes or dependencies differ."""
+) -> tuple[list[str], list[str], list[str]]:
+    """Return, for each version, the plans whose bytes or dependencies differ.
+
+    Last come those of both versions in which only the bytes differ.
+    """
     both = {*old_plans} & {*new_plans}  # A file can still exist although it is no longer a plan.
     shared = {path for path in both if old.hash(path) == new.hash(path) != "-"}
     names = {PurePosixPath(path).name for path in {*old_plans, *new_plans} - shared}
-    unchanged = _with_libraries(new, shared)
-    changed_code = _files_with_changed_code(old, new, unchanged)
-    for path in unchanged - changed_code:
+    edited = {path for path in both - shared if "-" not in (old.hash(path), new.hash(path))}
+    kept = _with_libraries(new, shared | edited)
+    changed_code = _files_with_changed_code(old, new, kept)
+    for path in kept - changed_code:
         text = (new.data(path) or b"").decode("utf-8", "replace")
         if has_changed_files(named, text, posixpath.dirname(path)):
             changed_code.add(path)
     names |= {PurePosixPath(path).name for path in changed_code}
-    possibly_changed = _dependent_files(new, shared, names) | changed_code
+    possibly_changed = _dependent_files(new, shared | edited, names) | changed_code
     return (
         [path for path in old_plans if path not in shared or path in possibly_changed],
         [path for path in new_plans if path not in shared or path in possibly_changed],
+        sorted(edited - possibly_changed),
     )
 
 
