@@ -76,7 +76,10 @@ class LastFailed:
             return selection
         undone = {_function(runs[0].plan, runs[0].test) for runs in self._failures()}
         undone |= {_function(row.plan, row.test) for row in last_run.not_reached()}
-        if undone.isdisjoint((plan.key, each.test) for plan, each in selection.scenarios()):
+        undone &= {(plan.key, each.test) for plan, each in selection.scenarios()}
+        # The reports also hold failures from before the last run.
+        undone = {each for each in undone if each[0] in last_run.plans} or undone
+        if not undone:
             print("no selected scenario has a recorded failure, so all of them run")
             return selection
         settled = self._settled(gates)

@@ -131,3 +131,14 @@ def test_the_seed_of_a_failure_does_not_replace_that_of_another_scenario(project
     Path("plans/weather.plan").write_text(plan.replace("env.MOOD ==", 'lower("a") =='))
     planc("run", "-x", "-n", "1")
     assert "--seed 42" in planc("run", "--lf").out
+
+
+def test_a_failure_from_before_the_last_run_is_not_repeated(project):
+    Path("plans/weather.plan").write_text(PLAN)
+    Path("plans/older.plan").write_text('plan "Older"\nscenario "old" { expect env.MOOD == "x" }\n')
+    environment = os.environ | {"MOOD": "ok"}
+    launch.planc("run", "plans/older.plan", env=environment)
+    launch.planc("run", "plans/weather.plan", env=environment)
+    output = launch.planc("run", "--lf", env=environment).stdout
+    assert "wrong" in output
+    assert "older.plan" not in output
