@@ -40,17 +40,6 @@ def quoted_text(mark: str) -> str | None:
     return match["text"] if match else None
 
 
-def only_line_of(mark: str, lines: list[str]) -> int | None:
-    """Return the line of a mark if only one line has its text, so that no cursor is needed."""
-    text = quoted_text(mark)
-    if text is None or not (word := text.partition(" ")[0]).isalpha():
-        return None
-    numbers = [
-        n for n, line in enumerate(lines, 1) if word in line and _key(_quote(line)) == _key(text)
-    ]
-    return numbers[0] if len(numbers) == 1 else None
-
-
 class PlanCursor:
     """Converts between the lines of a plan and marks. Pass it a module's marks in their order."""
 

@@ -11,7 +11,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mappin
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import islice, takewhile
+from itertools import takewhile
 from typing import Any, Protocol
 
 from planc_runtime.history.windows import Window
@@ -456,7 +456,8 @@ def _stated_facts(location: SourceLocation) -> Facts | None:
     if not generated_from(location.file):
         return None
     linecache.checkcache(location.file)
-    below = islice(linecache.getlines(location.file), location.line, None)
+    lines = linecache.getlines(location.file)
+    below = map(lines.__getitem__, range(location.line, len(lines)))
     return facts_in(takewhile(lambda line: not line.startswith("@planc.scenario("), below))
 
 

@@ -5,17 +5,16 @@ looked up in the plan (`planc_vocabulary.source_marks`). Without the plan, a sta
 in the module and the quoted text. Temporary modules have numbers instead: `# :27`,
 `# :27-29`, or `# other.plan:27` for a line of another file.
 
-The map is built only when a line must be shown, never when a module is imported. `ast` finds the
-statement around a line, and `tokenize` finds its mark.
+The map is built only when a line must be shown, never when a module is imported. A module with many
+configurations is large, so `ast` reads only the section that has the line.
 """
 
 import ast
-import io
 import linecache
 import os
 import posixpath
 import re
-import tokenize
+from bisect import bisect_right
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import lru_cache
@@ -28,6 +27,12 @@ from planc_vocabulary.module_header import source_in
 from planc_vocabulary.scenario_facts import FACTS_COMMENT
 
 _COMMENT = re.compile(r"#\s*(?P<file>\S.*\.plan)?:(?P<line>\d+)(?:-\d+)?$")
+_STRING_OR_COMMENT = re.compile(
+    r"""(?P<own_line>^[ \t]*\#.*) | \#.* | (?P<scenario>^@planc\.scenario\()
+    | \"{3}(?:[^\\]|\\[\s\S])*?\"{3} | '{3}(?:[^\\]|\\[\s\S])*?'{3}
+    | "(?:[^"\\\n]|\\[\s\S])*" | '(?:[^'\\\n]|\\[\s\S])*'""",
+    re.MULTILINE | re.VERBOSE,
+)
 _BELOW_A_MARK = (FACTS_COMMENT, source_marks.CONTINUATION)
 _CONFIGS = ("planc.yaml", "planc.yml")
 _OTHER_ROOT_MARKERS = ("pyproject.toml", ".git")
@@ -46,8 +51,8 @@ class PlanLine:
 
 
 @dataclass(frozen=True, slots=True)
-class ModuleMap:
-    """The source comments of one module, and the line ranges of its statements and expressions."""
+class SectionMap:
+    """The source comments of a section, and the line ranges of its statements and expressions."""
 
     comments: dict[int, tuple[str, int]] = field(default_factory=dict)
     spans: tuple[tuple[int, int], ...] = ()
@@ -60,10 +65,6 @@ class ModuleMap:
     """The last line of each `async with` by its first line. Its statements run when it exits."""
     names: dict[int, str] = field(default_factory=dict)
     """The name that each assignment binds, by its first line."""
-    source: str = ""
-    """Path of the plan or library that the module was generated from."""
-    unresolved: dict[tuple[str, int], str] = field(default_factory=dict)
-    """The quoted text of each mark that the plan does not have, by its place in the module."""
     loops: dict[int, int] = field(default_factory=dict)
     """The last line of each `async for` by its first line."""
 
@@ -97,35 +98,52 @@ class ModuleMap:
         return self.names.get(start)
 
 
+@dataclass(frozen=True, slots=True)
+class ModuleMap:
+    """The marks of a module. Its sections are its declarations, and each of its scenarios."""
+
+    lines: list[str]
+    source: str
+    """Path of the plan or library that the module was generated from."""
+    marks: dict[int, tuple[str, int]]
+    """The plan's file and line, by the line of the module that is below their mark."""
+    unresolved: dict[tuple[str, int], str]
+    """The quoted text of each mark that the plan does not have, by its place in the module."""
+    starts: list[int]
+    """The first line of each section."""
+    _sections: dict[int, SectionMap] = field(default_factory=dict)
+
+    def section_at(self, line: int) -> SectionMap:
+        number = max(1, bisect_right(self.starts, line))
+        if number not in self._sections:
+            start, *later = self.starts[number - 1 : number + 1]
+            text = "".join(self.lines[start - 1 : later[0] - 1 if later else None])
+            self._sections[number] = _section_map("\n" * (start - 1) + text, self.marks)
+        return self._sections[number]
+
+
+def section_of(location: SourceLocation) -> SectionMap:
+    return module_map(location.file).section_at(location.line)
+
+
 def locate(location: SourceLocation, plan: str = "") -> PlanLine:
     """Return the plan line for a location in a generated module.
 
     `plan` is the path that the module declares as `source=`, and other plan files are relative to
     it. If there is no source comment, the module's own line is returned.
     """
-    if header := _scenario_header(location, plan):
-        return header
-    found = module_map(location.file).comment_for(location.line)
+    module = module_map(location.file)
+    # A session lists the line of every scenario, and a section costs ten times its import.
+    is_header = location.line in module.starts and location.line in module.marks
+    found = (
+        module.marks[location.line]
+        if is_header
+        else section_of(location).comment_for(location.line)
+    )
     if found is None:
         text = linecache.getline(location.file, location.line).strip()
         return PlanLine(Path(location.file).name, location.line, text)
     return _line(location, plan, found)
-
-
-def _scenario_header(location: SourceLocation, plan: str) -> PlanLine | None:
-    """Return the line of a scenario's decorator, or None if it takes the map to find it.
-
-    A session lists the line of every scenario, and a map costs ten times its module's import.
-    """
-    code = linecache.getlines(location.file)
-    if not 1 < location.line <= len(code):
-        return None
-    mark, statement = code[location.line - 2 : location.line]
-    if not statement.startswith("@") or source_in(code[0]) != plan:
-        return None
-    lines = linecache.getlines(_plan_file(location.file, plan))
-    number = source_marks.only_line_of(mark.rstrip(), lines)
-    return PlanLine(posixpath.basename(plan), number, lines[number - 1].strip()) if number else None
 
 
 @lru_cache(maxsize=1)
@@ -148,13 +166,13 @@ def _line(location: SourceLocation, plan: str, comment: tuple[str, int]) -> Plan
 
 def end_of_loop(location: SourceLocation) -> SourceLocation:
     """Return the last line of the loop that begins at a location, or else that location."""
-    line = module_map(location.file).loops.get(location.line, location.line)
+    line = section_of(location).loops.get(location.line, location.line)
     return SourceLocation(location.file, line)
 
 
 def statements_after(location: SourceLocation, plan: str) -> list[PlanLine]:
     """Return the plan lines of the statements between a location and the end of its function."""
-    found = module_map(location.file)
+    found = section_of(location)
     begin, end = found.end_of(location.line), found.function_at(location.line)[1]
     lines = dict.fromkeys(
         comment for line, comment in sorted(found.comments.items()) if begin < line <= end
@@ -164,7 +182,7 @@ def statements_after(location: SourceLocation, plan: str) -> list[PlanLine]:
 
 def statements_in(location: SourceLocation, plan: str) -> list[PlanLine]:
     """Return the plan lines of the statement that begins at a location, and of its block."""
-    found = module_map(location.file)
+    found = section_of(location)
     end = found.end_of(location.line)
     lines = {comment for line, comment in found.comments.items() if location.line <= line <= end}
     return [_line(location, plan, comment) for comment in sorted(lines)]
@@ -172,7 +190,7 @@ def statements_in(location: SourceLocation, plan: str) -> list[PlanLine]:
 
 def statements_of(location: SourceLocation, plan: str) -> list[PlanLine]:
     """Return the plan lines of all statements in the function at a location, without decorators."""
-    found = module_map(location.file)
+    found = section_of(location)
     begin, end = found.function_at(location.line)
     header = next((line for line in sorted(found.comments) if line >= begin), begin)
     own = found.comments.get(header)
@@ -182,18 +200,33 @@ def statements_of(location: SourceLocation, plan: str) -> list[PlanLine]:
 
 def assigned_name(location: SourceLocation) -> str | None:
     """Return the name that a statement gives to its result: `reply` in `reply = await ...`."""
-    return module_map(location.file).name_for(location.line)
+    return section_of(location).name_for(location.line)
 
 
 @lru_cache(maxsize=64)
 def module_map(file: str) -> ModuleMap:
     """Read a module's source map. It is empty if the source is unreadable."""
-    source = "".join(linecache.getlines(file))
+    lines = linecache.getlines(file)
+    path = (source_in(lines[0].rstrip("\n")) or "") if lines else ""
+    text, number, position = "".join(lines), 1, 0
+    comments, starts = {}, [1]
+    for match in _STRING_OR_COMMENT.finditer(text):
+        if match.lastgroup is None:
+            continue
+        number += text.count("\n", position, match.start())
+        position = match.start()
+        if match.lastgroup == "own_line":
+            comments[number] = match[0].strip()
+        elif path and number - 1 in comments:
+            starts.append(number)
+    return ModuleMap(lines, path, *_marks_above(comments, Path(file), path), starts)
+
+
+def _section_map(text: str, marks: dict[int, tuple[str, int]]) -> SectionMap:
     try:
-        tree = ast.parse(source)
-        tokens = list(tokenize.generate_tokens(io.StringIO(source).readline))
-    except SyntaxError, ValueError, tokenize.TokenError:
-        return ModuleMap()
+        tree = ast.parse(text)
+    except SyntaxError, ValueError:
+        return SectionMap()
     nodes = list(ast.walk(tree))
     names = {
         node.lineno: node.targets[0].id
@@ -202,14 +235,10 @@ def module_map(file: str) -> ModuleMap:
     }
     spans = tuple(_spans(nodes))
     ranges = {*spans, *_expressions(nodes)}
-    path = source_in(source.partition("\n")[0]) or ""
-    above, unresolved = _marks_above(tokens, Path(file), path)
-    last_lines = dict(sorted(ranges))
-    comments = {last_lines[line]: mark for line, mark in above.items() if line in last_lines}
+    comments = {last: marks[line] for line, last in dict(sorted(ranges)).items() if line in marks}
     parts = tuple(part for part in ranges if part[1] in comments)
     blocks, loops = _last_lines(nodes, ast.AsyncWith), _last_lines(nodes, ast.AsyncFor)
-    functions = tuple(_functions(tree))
-    return ModuleMap(comments, spans, parts, functions, blocks, names, path, unresolved, loops)
+    return SectionMap(comments, spans, parts, tuple(_functions(tree)), blocks, names, loops)
 
 
 def _last_lines(nodes: list[ast.AST], kind: type[ast.stmt]) -> dict[int, int]:
@@ -218,17 +247,18 @@ def _last_lines(nodes: list[ast.AST], kind: type[ast.stmt]) -> dict[int, int]:
 
 
 def _marks_above(
-    tokens: list[tokenize.TokenInfo], module: Path, source: str
+    comments: dict[int, str], module: Path, source: str
 ) -> tuple[dict[int, tuple[str, int]], dict[tuple[str, int], str]]:
     """Return the marks on lines of their own by the line below them, and the unresolved quotes."""
     marks: dict[int, tuple[str, int]] = {}
     unresolved: dict[tuple[str, int], str] = {}
     cursor = source_marks.PlanCursor(_read_plan(module, source))
     previous = ("", 0)
-    comments = list(filter(_is_comment_line, tokens))
-    skipped = {token.start[0] for token in comments if token.string.startswith(_BELOW_A_MARK)}
-    for token in (each for each in comments if each.start[0] not in skipped):
-        comment, below = token.string.rstrip(), token.start[0] + 1
+    skipped = {number for number, text in comments.items() if text.startswith(_BELOW_A_MARK)}
+    for number, comment in comments.items():
+        if number in skipped:
+            continue
+        below = number + 1
         while below in skipped:
             below += 1
         if source_marks.is_mark(comment):
@@ -241,10 +271,6 @@ def _marks_above(
         elif match := _COMMENT.match(comment):
             marks[below] = match["file"] or "", int(match["line"])
     return marks, unresolved
-
-
-def _is_comment_line(token: tokenize.TokenInfo) -> bool:
-    return token.type == tokenize.COMMENT and not token.line[: token.start[1]].strip()
 
 
 def _read_plan(module: Path, source: str) -> str:

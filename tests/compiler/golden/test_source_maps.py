@@ -38,7 +38,8 @@ def test_every_line_is_found(module: Path) -> None:
     checked = 0
     for node in calls(ast.parse(numbered)):
         if match := COMMENT.fullmatch(lines[node.lineno - 2]):
-            assert found.comment_for(node.lineno) == ("", int(match[1])), ast.unparse(node)[:80]
+            mark = found.section_at(node.lineno).comment_for(node.lineno)
+            assert mark == ("", int(match[1])), ast.unparse(node)[:80]
             checked += 1
     assert checked > 0
     assert not found.unresolved
@@ -48,5 +49,16 @@ def test_the_line_of_a_scenario_is_that_of_the_map() -> None:
     for module in MODULES:
         found = module_map(str(module))
         for number, line in enumerate(module.read_text("utf-8").split("\n"), 1):
-            if line.startswith("@") and (mark := found.comment_for(number)):
+            if line.startswith("@") and (mark := found.section_at(number).comment_for(number)):
                 assert locate(SourceLocation(str(module), number), found.source).number == mark[1]
+
+
+def test_only_the_section_of_a_line_is_parsed() -> None:
+    module = max(MODULES, key=lambda each: len(module_map(str(each)).starts))
+    module_map.cache_clear()
+    _, first, second, *others = module_map(str(module)).starts
+    with mock.patch("ast.parse", wraps=ast.parse) as parse:
+        for line in (first, second, *others, second - 3):
+            locate(SourceLocation(str(module), line))
+    (only,) = parse.call_args_list
+    assert only.args[0].count("@planc.scenario(") == 1

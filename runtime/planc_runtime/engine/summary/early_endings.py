@@ -33,7 +33,7 @@ from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.exchange import NeverWorked, QuotingError, examples_in
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.sourcemap import PlanLine, end_of_loop, locate, module_map, statements_after
+from planc_runtime.plan.sourcemap import PlanLine, end_of_loop, locate, section_of, statements_after
 from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems, WrongType
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
@@ -138,7 +138,7 @@ def _record(
     declaration: ScenarioDeclaration,
 ) -> tuple[Ending, str]:
     """Add the result or the reason that an error amounts to. Return the ending and its text."""
-    is_direct = location is not None and location.line not in module_map(location.file).blocks
+    is_direct = location is not None and location.line not in section_of(location).blocks
     # A block executes when the body leaves it, so the error's own location is more precise.
     if isinstance(error, PlancError) and isinstance(error.location, SourceLocation):
         location = error.location
