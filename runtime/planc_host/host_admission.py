@@ -84,14 +84,15 @@ class HostAdmission:
         finally:
             self.release(slot)
 
-    def has_room(self, *, is_light: bool = False) -> bool:
+    def has_room(self, *, is_light: bool = False, is_settled: bool = False) -> bool:
         """Return whether a further run may start now, for a caller that cannot wait in `slot`.
 
         `is_light` says that the run's load is known to fit, so that only its start needs room.
+        `is_settled` says that the starts of all other runs are over, so that it need not wait.
         """
         with self._changed:
             self.sample()
-            return self._has_room(Slot(alone=False), is_light=is_light)
+            return self._has_room(Slot(alone=False), is_light=is_light, is_settled=is_settled)
 
     def admit(self) -> Slot:
         """Count a run that starts, until its slot is released."""
@@ -163,7 +164,7 @@ class HostAdmission:
             return False
         return all(each.priority is not slot.priority for each in self._running)
 
-    def _has_room(self, slot: Slot, *, is_light: bool = False) -> bool:
+    def _has_room(self, slot: Slot, *, is_light: bool = False, is_settled: bool = False) -> bool:
         running, now = len(self._running), self._readings[-1]
         if not running or self.is_one_at_a_time:
             return not running
@@ -175,7 +176,8 @@ class HostAdmission:
             return False
         if not needs_calm and self._is_entitled(slot):
             return True
-        if running + 1 > self._limit or now.time - self._last_admission.time < SPACING:
+        spacing = PERIOD if is_settled else SPACING
+        if running + 1 > self._limit or now.time - self._last_admission.time < spacing:
             return False
         recent = next(each for each in self._readings if now.time - each.time <= SPACING)
         if is_light:

@@ -62,6 +62,10 @@ class Tenancy:
                     (each / _ACCOMPANIED).touch()
         return tenancy
 
+    def forgo_host(self) -> None:
+        """Treat the run as one with neighbours, because it does not come in its turn."""
+        (self.folder / _ACCOMPANIED).touch()
+
     @staticmethod
     def remove_all(session: Path) -> None:
         shutil.rmtree(session / _TENANCIES, ignore_errors=True)

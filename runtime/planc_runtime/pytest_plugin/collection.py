@@ -21,7 +21,7 @@ from planc_runtime.pytest_plugin.scenario_items import (
     test_name,
     title_of,
 )
-from planc_runtime.pytest_plugin.session import request_of
+from planc_runtime.pytest_plugin.session import DURATIONS, request_of
 from planc_runtime.session.request import JUNIT_VARIABLE, SessionRequest
 from planc_vocabulary.failure_rates import rate_in
 from planc_vocabulary.format_versions import OutdatedModule, UnsupportedVersion
@@ -31,6 +31,7 @@ lazy from planc_runtime.plan.modules.module_version import require_current_text
 lazy from planc_runtime.plan.scenario import ScenarioDeclaration
 lazy from planc_runtime.plan.sourcemap import module_map, project_root
 lazy from planc_runtime.plan.values.value_formatting import as_text
+lazy from planc_runtime.pytest_plugin.durations import for_workers
 lazy from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 
 _LONGEST_ID = 40
@@ -199,7 +200,13 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         items[:] = matching
     if hasattr(config, "workerinput") and request_of(config, config.rootpath).backend != "sim":
         # Exclusive scenarios run last, so that xdist workers seldom wait for each other.
-        items.sort(key=lambda item: item.get_closest_marker(EXCLUSIVE) is not None)
+        exclusive = [item for item in items if item.get_closest_marker(EXCLUSIVE)]
+        others = [item for item in items if not item.get_closest_marker(EXCLUSIVE)]
+        given = config.workerinput
+        items[:] = [
+            *for_workers(others, given.get(DURATIONS, {}), given["workercount"]),
+            *exclusive,
+        ]
 
 
 def _is_wanted(item: pytest.Item, request: SessionRequest) -> bool:

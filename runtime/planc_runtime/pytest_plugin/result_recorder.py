@@ -81,6 +81,15 @@ class ResultRecorder:
     def is_ok(self) -> bool:
         return all(each.result.ok for each in self._entries.values() if each.result)
 
+    def real_durations(self) -> dict[Path, dict[str, float]]:
+        """Return the seconds of each `PLAN::TEST` that has run in real time, by its project."""
+        found: dict[Path, dict[str, float]] = defaultdict(dict)
+        for each in self._entries.values():
+            result, plan = each.result, each.test.plan
+            if result and result.wall and result.backend != "sim":
+                found[plan.root][f"{plan.source}::{each.test.name}"] = result.wall
+        return found
+
     def add(self, report: pytest.TestReport) -> bool:
         """Take a report before pytest counts it, and return whether it is about a scenario."""
         if report.when == "call" and (not report.skipped or hasattr(report, "wasxfail")):

@@ -1,8 +1,8 @@
 """Scheduler that lets consecutive scenarios overlap, and gives the verdicts of a sequence.
 
-Tests start in their order, and a result is held until all earlier tests have had their turns. A
-test that must run alone is a barrier at its own place. An eviction voids all later runs, because
-in sequence they would have found the evicted run's data.
+A test that must run alone is a barrier at its own place. Between two barriers the longest tests
+start first, and a result is held until all earlier tests have had their turns. An eviction voids
+all later runs, because in sequence they would have found the evicted run's data.
 
 It has no thread and no event loop, because the session's process forks.
 
@@ -38,7 +38,7 @@ from planc_host.host_load import HostLoad
 from planc_host.startup_tuning import resume_collections
 from planc_host.system_calls.resources import usable_cpus
 from planc_host.temporary_folders import parent_of_tmpdirs, run_tmpdir
-from planc_runtime.backend_support.tenancy import Cause
+from planc_runtime.backend_support.tenancy import Cause, Tenancy
 from planc_runtime.backends.catalog import BUILT_IN, traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE
@@ -46,6 +46,7 @@ from planc_runtime.engine.run_ahead import RunAhead
 from planc_runtime.engine.stack_pool import required_stacks, stacks_to_fill_host
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.errors import CannotRun
+from planc_runtime.pytest_plugin.durations import rank_of
 from planc_runtime.pytest_plugin.early_run import EarlyRun, open_run_ahead
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.execution import (
@@ -70,6 +71,9 @@ from planc_vocabulary.backend_choice import is_allowed
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import may_go_side_by_side
+
+_WAITING_PER_CLUSTER = 4
+"""So many scenarios that mostly wait may take the place of one that can become busy."""
 
 
 @dataclass(eq=False)
@@ -123,6 +127,8 @@ class Scheduler:
         self._position = {item: index for index, item in enumerate(items)}.__getitem__
         self._queue = deque(items)
         """The tests that have not had their turn."""
+        durations = session.durations()
+        self._rank = {item: rank_of(item, durations) for item in items}.__getitem__
         self._running: list[_Run] = []
         self._held: dict[pytest.Item, _Run] = {}
         self._records: dict[pytest.Item, RunRecord] = {}
@@ -161,6 +167,8 @@ class Scheduler:
             elif run is not None and not self._running:
                 self._judge_starvation(run)
             elif _is_excluded(item) or not (self._running or self._needs_fork(item)):
+                if not (_is_excluded(item) or item in self._records):
+                    self._void_after(item, "which ran alone")
                 yield self._queue.popleft(), self._following()
             elif not (self._start_early_run() or self._start_next() or self._start_further_stack()):
                 self._wait()
@@ -200,18 +208,30 @@ class Scheduler:
     # --- starting
 
     def _start_next(self) -> bool:
-        """Start the first test that has no run, unless it or an earlier one must be alone."""
+        if not (waiting := list(self._startable())):
+            return False
+        item = min(waiting, key=self._rank)
+        is_overtaken = any(self._position(each) > self._position(item) for each in self._held)
+        return self._start(item, is_in_turn=item is waiting[0] and not is_overtaken)
+
+    def _startable(self) -> Iterator[pytest.Item]:
+        """Yield tests that have no run, as long as neither they nor earlier ones must be alone."""
         running = {each.item for each in self._running}
+        longest = min(map(self._rank, self._queue))
         for item in self._queue:
             if item in self._held:
                 if self._held[item].lack_of_cpu:
-                    return False
+                    return
             elif item in self._evictions or item in self._repeated_alone:
-                is_due = item in self._evictions and not running and item is self._queue[0]
-                return is_due and self._start(item)
+                if item in self._evictions and not running and item is self._queue[0]:
+                    yield item
+                return
             elif item not in running and not _is_excluded(item):
-                return self._may_share(item) and self._start(item)
-        return False
+                if not self._may_share(item):
+                    return
+                yield item
+                if self._rank(item) == longest:
+                    return
 
     def _needs_fork(self, item: pytest.Item) -> bool:
         if item in self._evictions or item in self._repeated_alone:
@@ -234,12 +254,14 @@ class Scheduler:
             self._say(f"{_name(item)} runs alone, because {reason}")
         return not reason
 
-    def _start(self, item: pytest.Item) -> bool:
+    def _start(self, item: pytest.Item, *, is_in_turn: bool) -> bool:
         assert isinstance(item, pytest.Function)
         if not self._has_room(item):
             return False
         if (tenancy := self._neighbours.admit(imported_declaration(item))) is None:
             return False
+        if not is_in_turn and item not in self._evictions:
+            Tenancy(tenancy).forgo_host()
         options, folder = _options(item), folder_of(item)
         resources = self._resources.enter_context(ExitStack())
         # A repetition after an eviction must stay alone.
@@ -310,12 +332,17 @@ class Scheduler:
     def _has_room(self, item: pytest.Function) -> bool:
         running, further = self._activities(), _activity(item)
         # All that wait for a build look idle, and would then start their clusters at once.
-        if len(running) >= most_clusters() or any(each.phase == Phase.BUILD for each in running):
+        if any(each.phase == Phase.BUILD for each in running):
+            return False
+        waiting = sum(_mostly_waits(each.item) for each in self._running)
+        if len(running) - waiting + waiting / _WAITING_PER_CLUSTER >= most_clusters():
             return False
         if any(each.void_because for each in self._running):
             return False
         if not self._demand.has_room(running, further):
             return False
+        if _mostly_waits(item) and all(each.phase != Phase.START for each in running):
+            return self._admission.has_room(is_light=True, is_settled=True)
         return self._admission.has_room(is_light=self._demand.is_known(further.plan))
 
     def _fork(self, item: pytest.Function, options: Options, resources: ExitStack) -> ForkedRun:
@@ -443,11 +470,12 @@ class Scheduler:
         else:
             self._repeated_alone.add(item)
 
-    def _void_after(self, first: pytest.Function) -> None:
-        reason = f"it may need the data of {_name(first)}, which had to be repeated"
+    def _void_after(self, first: pytest.Item, cause: str = "which had to be repeated") -> None:
         for run in (*self._running, *self._held.values()):
             if self._position(run.item) <= self._position(first):
                 continue
+            assert isinstance(first, pytest.Function)
+            reason = f"it may need the data of {_name(first)}, {cause}"
             if self._held.pop(run.item, None):
                 self._discard(run.item, reason)
             else:
@@ -552,6 +580,12 @@ def _is_excluded(item: pytest.Item) -> bool:
     if item.get_closest_marker("skip") is None and _is_allowed(item):
         return False
     return item.get_closest_marker(EXCLUSIVE) is None and not setup_around(item)
+
+
+def _mostly_waits(item: pytest.Function) -> bool:
+    """Without a load or trials, a scenario sends one request at a time, and awaits timers."""
+    facts = imported_declaration(item).facts
+    return not facts.workloads and Feature.OVERLAPS not in facts.features
 
 
 def _activity(item: pytest.Function, phase: str = "", seconds: float = 0.0) -> Activity:

@@ -41,6 +41,7 @@ lazy from planc_runtime.engine.scenario_folder import scenario_folder
 lazy from planc_runtime.engine.strategy import Strategy
 lazy from planc_runtime.hunt.trial_strategy import trial_strategy
 lazy from planc_runtime.mutate.wiring import control_strategy
+lazy from planc_runtime.pytest_plugin.durations import read_durations, store_durations
 lazy from planc_runtime.pytest_plugin.last_verdict import LastVerdict
 lazy from planc_runtime.pytest_plugin.result_recorder import ResultRecorder
 lazy from planc_runtime.pytest_plugin.run_history import RunHistory
@@ -65,6 +66,8 @@ SESSION = "planc-session"
 _COLLECTED = "planc_collected"
 """The key of the file in which a pytest-xdist worker passes on the scenarios that it collected."""
 _SHARED = "planc_shared"
+DURATIONS = "planc_durations"
+"""The key of the stored durations. The controller reads them, since all workers need one order."""
 _FIXTURE_PLUGIN = "planc.fixture.plugin"
 _HAS_CLUSTER = "planc_has_cluster"
 _LAST_FAILED = "cache/lastfailed"
@@ -141,6 +144,7 @@ class SessionReporter:
         self._uncollected: list[CollectedTest] = []
         self._folders: dict[PlanInProject, Path] = {}
         self._unstarted: dict[str, CollectedTest] = {}
+        self._durations: dict[str, float] | None = None
         self._exit_reason = ""
         self._stop_signals = ExitStack()
         """Only a session with scenarios changes the effect of SIGTERM."""
@@ -283,6 +287,17 @@ class SessionReporter:
         is_simulated = self._request.backends == ("sim",)
         if node.workerinput["workercount"] > 1 and not is_simulated:
             node.workerinput[_SHARED] = self._shared_folder
+            node.workerinput[DURATIONS] = self.durations()
+
+    def durations(self) -> dict[str, float]:
+        """Return the durations that order the scenarios. There are none if a failure ends all."""
+        config = self._config
+        if self._durations is not None:
+            return self._durations
+        roots = {config.rootpath, config.invocation_params.dir}
+        roots |= {plan.root for _, plan in self._collected}
+        self._durations = {} if config.getoption("maxfail") else read_durations(sorted(roots))
+        return self._durations
 
     @property
     def setup_copies(self) -> Path:
@@ -481,6 +496,9 @@ class SessionReporter:
         if not self._recorder.is_complete and (reason := self._exit_reason or self._correction):
             self._emit(progress_messages.SessionError(reason, "the report lists what did not run"))
         request = self._request
+        if not (request.verdict_only or request.is_trial or request.control or request.plant):
+            for root, durations in self._recorder.real_durations().items():
+                store_durations(root, durations)
         # A runner that was killed can no longer render the reports that it deferred.
         renders = (request.render_reports or parent_watchdog.parent_is_gone()) and not request.phase
         with self._exit_on_error():

@@ -4,6 +4,7 @@ A script has one act for each run of its scenario. An act is a list of steps, on
 """
 
 from contextlib import closing
+from itertools import chain, repeat
 from types import SimpleNamespace
 from unittest.mock import Mock
 
@@ -27,7 +28,7 @@ LONG = ["idle"] * 9
 
 class Stage:
     def __init__(self, folder):
-        self.folder, self.scripts = folder, {}
+        self.folder, self.scripts, self.seconds = folder, {}, {}
         self.history = []
         """The start of each run, with "+" if it has a tenancy, and each write."""
 
@@ -110,6 +111,7 @@ def stage(tmp_path, monkeypatch):
         "imported_declaration": lambda _: declaration,
         "folder_of": lambda item: tmp_path / item.nodeid,
         "options_of": lambda *_: Options(backend="docker", reports=tmp_path),
+        "rank_of": lambda item, _: -stage.seconds.get(item.nodeid, 0),
         "resume_collections": Mock(),
         "setup_around": lambda _: None,
         "title_of": lambda item, _: item.nodeid,
@@ -123,6 +125,21 @@ def stage(tmp_path, monkeypatch):
 def test_a_scenario_that_runs_alone_keeps_its_place(stage):
     tags = {"b": "skip", "d": "exclusive"}
     assert stage.play(tags, a=[LONG], b=[], c=[], d=[], e=[LONG], f=[]) == "a+ c+ d e+ f+"
+
+
+def test_the_longest_scenarios_start_first_between_two_barriers(stage):
+    stage.seconds = {"b": 20, "c": 30, "f": 90}
+    history = stage.play({"d": "exclusive"}, a=[LONG], b=[LONG], c=[LONG], d=[], e=[LONG], f=[LONG])
+    assert history == "c+ b+ a+ d f+ e+"
+
+
+def test_a_scenario_that_starts_before_its_turn_writes_only_in_its_turn(stage):
+    stage.seconds = {"b": 20}
+    # The host has no room for `a` until `b` has asked for it, so `b` has had no neighbour.
+    answers = chain([True], [False] * 4, repeat(True))
+    scheduler.HostAdmission().has_room.side_effect = lambda **_: next(answers)
+    history = stage.play(a=[LONG], b=[["write"], ["write"]]).split()
+    assert history == ["b+", "a", "b", "b:write"]
 
 
 def test_a_scenario_without_a_possible_neighbour_has_no_guard(stage):
