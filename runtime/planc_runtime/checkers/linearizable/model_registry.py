@@ -3,6 +3,7 @@ names.
 """
 
 from collections.abc import Iterable
+from operator import attrgetter
 
 from planc_runtime.checkers.linearizable.container_models import (
     Counter,
@@ -30,7 +31,7 @@ def choose_model(operations: Iterable[Operation]) -> Model | None:
     Failed operations count too, because they show equally well what kind of object is under test.
     """
     all_operations = list(operations)
-    names = frozenset(operation.f for operation in all_operations)
+    names = frozenset(map(attrgetter("f"), all_operations))
     for model in MODELS.values():
         if isinstance(model, NamedModel) and names <= model.verbs.keys():
             if model.name == "lock" and any(map(is_lease, all_operations)):

@@ -8,6 +8,7 @@ counterexample. A million operations take about one second.
 
 import sys
 from collections.abc import Collection, Hashable, Iterable, Sequence
+from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
 from operator import itemgetter
@@ -35,7 +36,14 @@ nothing.
 """
 
 _Cluster = list[Any]
-_Clusters = dict[Hashable, _Cluster]
+
+
+@dataclass(slots=True)
+class _Register:
+    clusters: dict[Hashable, _Cluster] | None
+    """The cluster of each value, or None if the zones cannot prove this register."""
+    count: int = 0
+    """The number of its ok operations."""
 
 
 LARGE = 100_000
@@ -93,75 +101,71 @@ def with_numpy(operations: Sequence[Operation]) -> FastPathResult | None:
 
 def in_python(operations: Sequence[Operation]) -> FastPathResult:
     """Run the fast path in plain Python."""
-    keys: dict[Hashable, _Clusters] = {}
-    counts: dict[Hashable, int] = {}
-    unproven: set[Hashable] = set()
-    certain, failed = Outcome.OK, Outcome.FAIL
+    registers: dict[Hashable, _Register] = {}
+    certain, failed, code_of = Outcome.OK, Outcome.FAIL, CODES.get
     recorded: bool | None = None
     # This is the hot loop, so it avoids function calls.
     for operation in operations:
-        outcome = operation.outcome
-        kind = CODES.get(operation.f)
-        if outcome is failed:
-            if kind is None:
-                raise NotApplicable
-            continue
-        args = operation.args
-        ok = outcome is certain
-        if kind is None or len(args) != ARGUMENTS[kind]:
+        outcome, args, kind = operation.outcome, operation.args, code_of(operation.f)
+        if kind is None:
             raise NotApplicable
-        if kind == READ and not ok:
+        if outcome is failed:
+            continue
+        if len(args) != ARGUMENTS[kind]:
+            raise NotApplicable
+        if outcome is not certain and kind == READ:
             continue
         key = args[0]
-        if key.__class__ is not str and key.__class__ is not int:
+        if type(key) is not str and type(key) is not int:
             raise NotApplicable
-        clusters = keys.get(key)
-        if clusters is None:
-            clusters = keys[key] = {None: [-inf, -inf, -inf]}
-            counts[key] = 0
+        try:
+            register = registers[key]
+        except KeyError:
+            register = registers[key] = _Register({None: [-inf, -inf, -inf]})
+            recorded = operation.began >= 0 if recorded is None else recorded
         start: float = operation.began
-        if recorded is None:
-            recorded = start >= 0
         if recorded:
-            end: float = operation.ended if ok else inf
+            end: float = operation.ended if outcome is certain else inf
             if start < 0 or end < 0:
                 raise NotApplicable
         else:
             if start >= 0:
                 raise NotApplicable
             start, completed = operation.invoked, operation.completed
-            end = completed if ok and completed is not None else inf
-        if ok:
-            counts[key] += 1
-        if key in unproven:
+            end = completed if outcome is certain and completed is not None else inf
+        if outcome is certain:
+            register.count += 1
+        if (clusters := register.clusters) is None:
             continue
         if kind == READ:
             value, write_start = operation.value, None
         elif kind == WRITE:
             value, write_start = args[1], start
         else:
-            unproven.add(key)
+            register.clusters = None
             continue
-        if value.__class__ is not str:
-            value = canonical(value)
-        cluster = clusters.get(value)
-        if cluster is None:
+        if type(value) is not str:
+            value = f"{value}" if type(value) is int else canonical(value)
+        if value not in clusters:
             clusters[value] = [end, start, write_start]
             continue
+        cluster = clusters[value]
         if end < cluster[END]:
             cluster[END] = end
         if start > cluster[START]:
             cluster[START] = start
         if write_start is not None:
             if cluster[WROTE] is not None:
-                unproven.add(key)
+                register.clusters = None
             cluster[WROTE] = write_start
     proven = {
         key
-        for key, found in keys.items()
-        if key not in unproven and _zones_are_ordered(found.values())
+        for key, each in registers.items()
+        if each.clusters is not None and _zones_are_ordered(each.clusters.values())
     }
+    unproven = {key for key, each in registers.items() if each.clusters is None}
     proven |= _walked(operations, unproven, bool(recorded))
+    counts = {key: each.count for key, each in registers.items()}
     return build_result(operations, counts, proven, register_of)
 
 
@@ -214,7 +218,10 @@ def _zones_are_ordered(clusters: Iterable[_Cluster]) -> bool:
     for end, start, write_start in clusters:
         if write_start is None or end < write_start:
             return False
-        (forward if end < start else backward).append((end, start))
+        if end < start:
+            forward.append((end, start))
+        else:
+            backward.append((end, start))
     forward.sort()
     for (_, start), (end, _) in pairwise(forward):
         if end < start:
