@@ -16,6 +16,9 @@ LATENCY_FIELD = "latency"
 COMPUTED_LIMIT = 60.0
 """The seconds that stand for a limit on `delivery latency` that is not a literal."""
 
+LOOKING_BACK = ("changed", "failed_over", "leader_changes")
+"""The functions whose value depends on each change of a status or a role, and not just the last."""
+
 
 class Feature(StrEnum):
     """A construct in a scenario, in the faults that it injects, or in the flows of its loads."""
@@ -36,7 +39,7 @@ class Feature(StrEnum):
     STATUS = "status"
     """An expression that may read the status of a node."""
     CHANGED = "changed"
-    """The function `changed`."""
+    """A function of `LOOKING_BACK`."""
     OWN_CLUSTER = "own cluster"
     """A cluster that is declared in the scenario."""
     ON_PORT = "on port"

@@ -12,6 +12,7 @@ from planc_vocabulary.scenario_facts import (
     COMPUTED_LIMIT,
     DELIVERY_LATENCY,
     LATENCY_FIELD,
+    LOOKING_BACK,
     Facts,
     Feature,
     requests_key,
@@ -179,7 +180,7 @@ def _features(part: m.Part) -> Iterator[Feature]:
             yield Feature.STATUS
         case m.Apply(function="status"):
             yield Feature.STATUS
-        case m.Apply(function="changed"):
+        case m.Apply() if part.function in LOOKING_BACK:
             yield Feature.CHANGED
         case m.Apply() if part.function in AIMING:
             yield Feature.AIMED_LOAD

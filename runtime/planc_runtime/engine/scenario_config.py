@@ -88,6 +88,7 @@ class ScenarioConfig:
     errors: ErrorSamples = field(default_factory=ErrorSamples, kw_only=True, compare=False)
     """The errors that the loads and the checks of this run got."""
     builds: BuildUse = field(default_factory=BuildUse, kw_only=True, compare=False)
+    _lines: dict[SourceLocation, PlanLine] = field(default_factory=dict, init=False, compare=False)
     run: Run = Run.DECLARED
     fresh_keys: bool = False
     """True if the data of an earlier run has outlived its cluster."""
@@ -149,7 +150,9 @@ class ScenarioConfig:
         """Map a location in the generated module to its line in the plan."""
         if location is None:
             return PlanLine(self.declaration.plan.source, 0)
-        return locate(location, self.declaration.plan.source)
+        if (line := self._lines.get(location)) is None:
+            line = self._lines[location] = locate(location, self.declaration.plan.source)
+        return line
 
     def line_within(self, location: SourceLocation | None, start: str) -> PlanLine:
         """Return the line of a declaration that begins with a pattern, or else its header.

@@ -24,7 +24,7 @@ from planc_runtime.engine.monitor.condition_sampler import (
     sample_condition,
     sample_without_requests,
 )
-from planc_runtime.engine.monitor.status_poller import SILENCE_GRACE, Observer
+from planc_runtime.engine.monitor.status_poller import EARLY_LOOKS, SILENCE_GRACE, Observer
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.patience import PROMPT
@@ -47,6 +47,7 @@ from planc_runtime.interfaces.exchange import QuotingError, RequestFailed
 from planc_runtime.plan.expressions.call_conditions import CallCondition
 from planc_runtime.plan.expressions.expr import AsyncExpr, Qualified, describe, subexpressions
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.statements.actions import Step
 from planc_runtime.plan.statements.expectations import AWAITS_PROGRESS, LAST_LOOK, judges_load
 from planc_runtime.plan.values.evaluation_errors import Missing, WrongItems
 from planc_runtime.results.summary import PartSummary, Reason
@@ -75,7 +76,10 @@ _PROGRESS_STEP, _SHORTEST_PAUSE = 0.01, 0.001
 
 A short load can end between two polls. This misses the number by about 1%, at any rate.
 """
-_PASS = Quiet(True, shows_values=True)
+_PASS, _HOLDS = Quiet(True, shows_values=True), Quiet(True)
+_ROUTINE_PASS = Looked(Look(True, ("it holds",)), wanted="")
+_REFUSED = "refused"
+"""The answer of every attempt that an error has ended. Other words for it are no progress."""
 
 OnMiss = Callable[[Sample], None] | None
 """Gets each attempt of a call that has not ended a wait."""
@@ -170,7 +174,8 @@ class Conditions:
         self, condition: Any, within: float, since: float, on_miss: OnMiss = None
     ) -> tuple[float | None, Sample]:
         """Wait until a condition holds. Return the elapsed seconds or None, and the last sample."""
-        with self.observations.watching(self.context.nodes_to_poll(condition, over_time=True)):
+        nodes = self.context.nodes_to_poll(condition, over_time=True)
+        with self.observations.watching(nodes), self.observer.hurrying(nodes):
             return await self._wait(condition, within, since, on_miss)
 
     async def _wait(
@@ -222,15 +227,25 @@ class Conditions:
         every = condition.poll and condition.poll.every
         await self.context.prepare(every)
         clock, scope = self.context.now, self.context.scope()
-        attempts, had_items = Attempts(within, clock, every, scope, backs_off=self.backs_off), False
+        early = EARLY_LOOKS[0] if self.topology.world.real_time else POLL_INTERVAL
+        attempts = Attempts(
+            within, clock, every, scope, first_pause=early, backs_off=self.backs_off
+        )
+        had_items, refused_since = False, None
         with contextlib.suppress(TimeoutError), failing_over(condition):
             async with asyncio.timeout(within):
                 for attempt in itertools.count():
+                    sent = clock()
                     last = await self.sample_call(condition, since)
                     if last.holds:
                         last = _after_misses(last, attempt > 0, had_items)
                         return self.context.now() - began, last
                     had_items = had_items or last.sees_items
+                    if not _is_refusal(last) or _evidence_of(last, clock() - sent) is Evidence.SLOW:
+                        refused_since = None
+                    elif refused_since is None:
+                        refused_since = clock()
+                    last = replace(last, refused_since=refused_since)
                     if last.is_type_error:
                         break
                     if on_miss is not None:
@@ -241,16 +256,20 @@ class Conditions:
         return None, last
 
     async def sample_call(
-        self, condition: CallCondition, since: float, wanted: bool = True
+        self,
+        condition: CallCondition,
+        since: float,
+        wanted: bool = True,
+        quiet: Quiet | None = None,
     ) -> Sample:
         """Make a call on every node that it names. The condition has to be `wanted` on each."""
+
+        def sample_one(step: Step) -> Awaitable[Sample]:
+            own = condition if step is condition.step else replace(condition, step=step)
+            return sample_condition(own, self.context, self.observations, since, quiet)
+
         try:
-            samples = await self.fanout.on_each_node(
-                condition.step,
-                lambda step: sample_condition(
-                    replace(condition, step=step), self.context, self.observations, since
-                ),
-            )
+            samples = await self.fanout.on_each_node(condition.step, sample_one)
         except Inconclusive as no_target:
             return Sample(None, unknowns=[no_target.message])
         except StepFailed as no_target:
@@ -283,14 +302,21 @@ class Conditions:
             ],
         )
 
-    async def sample_now(self, condition: Any) -> Sample:
-        """Poll what a condition reads and evaluate it, waiting briefly for unresponsive nodes."""
-        await self.observer.poll_now(self.context.nodes_to_poll(condition))
+    async def sample_now(self, condition: Any, *, shows_values: bool = True) -> Sample:
+        """Poll what a condition reads and evaluate it, waiting briefly for unresponsive nodes.
+
+        Without `shows_values`, a sample that holds has no evidence.
+        """
+        if nodes := self.context.nodes_to_poll(condition):
+            await self.observer.poll_now(nodes)
         clock = self.context.now
         began = clock()
         if isinstance(condition, CallCondition):
-            return await self.sample_call(condition, began)
-        look = partial(sample_condition, condition, self.context, self.observations, began, _PASS)
+            # Only its evidence shows whether a failed call was rejected.
+            is_described = shows_values or condition.wanted == "fails"
+            return await self.sample_call(condition, began, quiet=None if is_described else _HOLDS)
+        quiet = _PASS if shows_values else _HOLDS
+        look = partial(sample_condition, condition, self.context, self.observations, began, quiet)
         sample = await look()
         while sample.awaits_nodes and clock() - began < SILENCE_GRACE:
             await self.context.observed()
@@ -299,11 +325,14 @@ class Conditions:
 
     async def look(self, condition: Any) -> Looked:
         """Evaluate a condition now, on each node that its calls name."""
-        found = await self.sample_now(condition)
+        is_routine = self.context.is_routine_round
+        found = await self.sample_now(condition, shows_values=not is_routine)
         self._require_items(condition, found)
-        return self._with_roles(
-            Looked(look_of(found), wanted=describe(condition)), condition, found
-        )
+        is_pass = is_routine and found.holds and not found.doubt
+        if is_pass and not unseen_role(condition, found.roles, self.context, self.observations):
+            return _ROUTINE_PASS
+        look = look_of(found, is_wanted=bool(found.holds))
+        return self._with_roles(Looked(look, wanted=describe(condition)), condition, found)
 
     async def eventually(self, condition: Any, within: float) -> tuple[Awaited, Sample]:
         """Wait for a condition. Also return the sample of its last look within the bound."""
@@ -315,7 +344,8 @@ class Conditions:
                 extension, last = await self._extend(condition, within, began, last)
         self._require_items(condition, last)
         wanted = f"true within {within:g} s: {describe(condition)}"
-        claim = Awaited(within, look_of(last), after, dead, extension, wanted=wanted)
+        look = look_of(last, is_wanted=after is not None)
+        claim = Awaited(within, look, after, dead, extension, wanted=wanted)
         return self._with_roles(claim, condition, in_time), in_time
 
     async def _with_items(
@@ -398,7 +428,12 @@ class Conditions:
         try:
             with self.observations.watching(self.context.nodes_to_poll(condition, over_time=True)):
                 extension = await self.extender.extend(
-                    since, within, attempt, POLL_INTERVAL, lambda: evidence(last)
+                    since,
+                    within,
+                    attempt,
+                    POLL_INTERVAL,
+                    lambda: _REFUSED if _is_refusal(last) else evidence(last),
+                    unchanged_since=last.refused_since,
                 )
             return extension, last
         except asyncio.CancelledError:
@@ -534,7 +569,12 @@ def _evidence_of(sample: Sample, seconds: float) -> Evidence:
     return Evidence.WRONG if has_data or seconds < PROMPT else Evidence.SLOW
 
 
-def look_of(sample: Sample) -> Look:
+def _is_refusal(sample: Sample) -> bool:
+    return bool(sample.calls) and not any(call.ok for call in sample.calls)
+
+
+def look_of(sample: Sample, *, is_wanted: bool = False) -> Look:
+    """Nobody reads the requests of a look that `is_wanted`, so they are not quoted."""
     return Look(
         sample.holds,
         tuple(sample.seen),
@@ -543,7 +583,7 @@ def look_of(sample: Sample) -> Look:
         sample.condition_error,
         sample.is_type_error,
         sample.doubt,
-        sample.examples,
+        () if is_wanted and not sample.doubt else sample.examples,
     )
 
 

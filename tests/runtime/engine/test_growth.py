@@ -37,7 +37,9 @@ def prepared(root: Path, name: str, sizes: list[int], edit: tuple[str, str] = ("
     return run
 
 
-@pytest.mark.parametrize(("name", "size"), [("run-watched-mock", 10), ("run-watched-load", 1)])
+@pytest.mark.parametrize(
+    ("name", "size"), [("run-watched-mock", 10), ("run-watched-load", 1), ("run-watched-fields", 1)]
+)
 def test_a_check_of_requests_is_linear(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, size: int
 ) -> None:
@@ -56,6 +58,11 @@ def test_a_check_of_requests_is_linear(
         ("run-watched-mock", 40, ("r.code == 500", "r.code == 200 and r.json.id == 39")),
         ("run-watched-mock", 40, ('path: "/refunds"', "code: 200, json: { id: 39 }")),
         ("run-watched-load", 2, ('r.outcome != "fail"', 'r.outcome != "ok" or r.at < 1500ms')),
+        (
+            "run-watched-fields",
+            2,
+            ('"fail" in traffic.requests.outcome', "max([0s, *traffic.requests.at]) > 1500ms"),
+        ),
         ("run-watched-log", 3, ('"PANIC"', '"PUT"')),
         ("run-watched-log", 3, ("ERROR", "done")),
     ],

@@ -56,9 +56,9 @@ class CallerHosts:
 
     async def admit(self, host: str = TESTER) -> None:
         """Register a host that sends requests, and extend the active link faults to it."""
+        if host in self.topology.hosts:
+            return
         self.topology.world.host(host)
-        if host not in self.topology.hosts and all(
-            node.machine != host for node in self.topology.nodes()
-        ):
+        if all(node.machine != host for node in self.topology.nodes()):
             self.topology.hosts[host] = None
             await self.faults.extend_to_new_hosts()

@@ -475,4 +475,4 @@ def _is_replica(node: ClusterNode, cluster: Sequence[ClusterNode]) -> bool:
 
 
 def _leads(node: ClusterNode) -> bool:
-    return node.role == "leader"
+    return node.read_role() == "leader"

@@ -85,6 +85,8 @@ class Sample:
     """The values that were true only with a doubt or an excuse."""
     follows_false: bool = False
     """True if the wait that has ended with this sample has seen the condition false."""
+    refused_since: float | None = field(default=None, kw_only=True)
+    """The time since which each attempt of that wait has promptly ended with an error."""
     down: Sequence[str] = ()
     """The names of the nodes that left the condition undecided, because they are down."""
     without_down_nodes: Sample | None = None

@@ -3,13 +3,16 @@
 It stores the latest status on the node, updates the `Observations`, and wakes the tasks that are
 waiting for a condition. A status is read in every period while something depends on it, and
 otherwise once a second. A line that reads a status has the next poll brought forward.
+
+While a scenario on real nodes only waits, nothing depends on a node that the wait does not read.
+Such a node is polled again when the wait ends, so that no later line can tell the difference.
 """
 
 import asyncio
 import contextlib
 import math
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import AsyncIterator, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -34,6 +37,8 @@ SIMULATED_PERIOD = 0.05
 REAL_PERIOD = 0.1
 IDLE_PERIOD = 1.0
 """Seconds between two polls of a status on which nothing depends."""
+EARLY_LOOKS = (0.0125, 0.0375, 0.0875)
+"""The seconds after which a wait on real nodes looks again within its first period."""
 FIRST_STATUS_TIMEOUT = 5.0
 """Seconds to wait for the first status of a node that has just started."""
 SILENCE_GRACE = 2.0
@@ -54,6 +59,8 @@ class _Polls:
     """The time at which that poll began."""
     wanted: int = 0
     """The number of the poll that a line waits for."""
+    has_rested: bool = False
+    """Whether a rest has left out a poll since the last one."""
     pause: asyncio.Future[None] | None = None
 
     def end_pause(self) -> None:
@@ -85,7 +92,11 @@ class Observer:
         self._rounds: dict[ClusterNode, asyncio.Lock] = {}
         self._polls: defaultdict[ClusterNode, _Polls] = defaultdict(_Polls)
         self._closed = False
-        self._follows_all = _needs_earlier_statuses(self.recorder.config.declaration.facts)
+        config = self.recorder.config
+        self._follows_all = _needs_earlier_statuses(facts := config.declaration.facts)
+        needs_each_change = Feature.CHANGED in facts.features or config.strategy.stores_each_status
+        self._may_rest = self.world.real_time and not needs_each_change
+        self._is_resting = False
         self._log: StatusLog | None = None
 
     def watch(self, node: ClusterNode) -> None:
@@ -150,6 +161,37 @@ class Observer:
                 async with asyncio.timeout(self._period):
                     await self.observations.polled.wait()
 
+    @contextlib.asynccontextmanager
+    async def resting(self) -> AsyncIterator[None]:
+        """Poll only what is read during a block, and catch up with the other nodes at its end."""
+        self._is_resting = self._may_rest
+        try:
+            yield
+        finally:
+            self._is_resting = False
+        skipped = [StatusRead(node, False) for node, e in self._polls.items() if e.has_rested]
+        if skipped:
+            # A poll may be this old at any other time too.
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(self._period):
+                    await self.refresh(skipped, math.inf)
+
+    @contextlib.contextmanager
+    def hurrying(self, nodes: Collection[NodeView]) -> Iterator[None]:
+        """Poll the nodes of a wait more often at first, because most conditions soon hold."""
+        loop = asyncio.get_running_loop()
+        timers = [
+            loop.call_later(delay, polls.end_pause)
+            for node, polls in self._polls.items()
+            if self.world.real_time and node in nodes
+            for delay in EARLY_LOOKS
+        ]
+        try:
+            yield
+        finally:
+            for timer in timers:
+                timer.cancel()
+
     def _is_polled(self, node: ClusterNode) -> bool:
         is_watched = node in self._tasks and not self._tasks[node].done()
         return is_watched and node.running and node.service.status is not None
@@ -171,7 +213,7 @@ class Observer:
         incarnation, polls = node.starts, self._polls[node]
         number = polls.begun = polls.begun + 1
         began = polls.begun_at = self.world.now()
-        node.is_status_read = False
+        node.is_status_read = polls.has_rested = False
         try:
             status, error = await self.status_probe.read_status(node), None
         except (ProbeFailed, Missing, OSError) as failure:
@@ -206,7 +248,8 @@ class Observer:
             # A condition may also depend on files, logs or time, so it is evaluated after every
             # poll.
             self.observations.polled.notify_all()
-            elapsed = clock() - began
+            # Nodes that wake together cost a wait one evaluation. Beside a load they are spread.
+            elapsed = clock() - (0.0 if self._is_resting else began)
             if polls.wanted <= polls.begun or not self._is_polled(node):
                 await polls.wait_for_next(max(self._period - elapsed % self._period, 0.001))
 
@@ -215,9 +258,11 @@ class Observer:
 
         Routing, faults and the checks of recovery use roles, whatever the plan's lines read.
         """
-        if self._follows_all or node.service.roles or not node.known:
-            return True
         polls = self._polls[node]
+        is_followed = self._follows_all or bool(node.service.roles)
+        if not node.known or (is_followed and not self._is_resting):
+            return True
+        polls.has_rested = is_followed
         is_read = node.is_status_read or self.observations.watchers[node] > 0
         is_old = self.world.now() - polls.begun_at >= IDLE_PERIOD
         return is_read or is_old or polls.wanted > polls.begun

@@ -306,9 +306,14 @@ class ClusterNode:
             self.store_status()
         return self._status
 
+    def read_role(self) -> str | None:
+        """Return the role for a caller that may ask again, and then needs a recent one."""
+        self.is_status_read = True
+        return self.role
+
     def field(self, name: str) -> Any:
         match name:
-            case "role" if self.role is None:
+            case "role" if self.read_role() is None:
                 self._raise_if_unresponsive("role")
             case "restarts":
                 pod = self.node if self.external and isinstance(self.node, PodNode) else None

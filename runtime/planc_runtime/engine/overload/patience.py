@@ -54,10 +54,13 @@ class Standstill:
     _answer: object = None
     _since: float | None = None
 
+    def begin(self, answer: object, since: float) -> None:
+        self._answer, self._since = answer, since
+
     def is_over(self, answer: object, began: float, ended: float) -> bool:
         """Note the answer of an attempt, and return whether further attempts would be in vain."""
         if self._since is None or answer != self._answer:
-            self._answer, self._since = answer, ended
+            self.begin(answer, ended)
             return False
         return began - self._since - self.overload.nodes.around(self._since, began) >= self.seconds
 

@@ -55,7 +55,7 @@ class ClusterView:
         return NodeSet(tuple(self._topology.nodes()))
 
     def with_role(self, among: NodeSet, role: str) -> NodeSet:
-        return NodeSet(tuple(node for node in among if node.role == role))
+        return NodeSet(tuple(node for node in _as_nodes(among) if node.read_role() == role))
 
     def uncertain_nodes(
         self, among: NodeSet, role: str, by: str | None = None
@@ -65,7 +65,7 @@ class ClusterView:
         With `by`, also return the nodes that have the role but do not report that field.
         """
         observations, reasons = self._observations, {}
-        for node in cast("Iterable[ClusterNode]", among):
+        for node in _as_nodes(among):
             why = observations.unknown_reason(node, role)
             if why is None and by is not None and node.role == role:
                 why = _missing_field(node, by)
@@ -93,6 +93,10 @@ class ClusterView:
         if name not in self._topology.mocks:
             raise Missing(f"the mock {name} is not running")
         return self._topology.mocks[name]
+
+
+def _as_nodes(among: NodeSet) -> Iterable[ClusterNode]:
+    return cast("Iterable[ClusterNode]", among)
 
 
 def _missing_field(node: ClusterNode, name: str) -> str | None:

@@ -31,6 +31,8 @@ _EARLIER_EXECUTIONS = ContextVar("planc_earlier_executions", default=0)
 _LINE: ContextVar[Hashable] = ContextVar("planc_line", default=None)
 _OF_ANY_STATUS = frozenset({"python", "failed_over", "leader_changes", "majority_serves"})
 """The functions that read statuses or roles by themselves."""
+DETAILED_ROUNDS = 20
+"""The executions of a line that show their progress, and the values with which they have passed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,6 +80,15 @@ class EvalContext:
             _LINE.reset(line_token)
             _EARLIER_EXECUTIONS.reset(token)
 
+    def is_routine(self, line: Hashable) -> bool:
+        """Return whether a line has run so often that only a failure of it needs describing."""
+        return self.executions[line] >= DETAILED_ROUNDS
+
+    @property
+    def is_routine_round(self) -> bool:
+        """The same for the line that is `executing`."""
+        return _EARLIER_EXECUTIONS.get() >= DETAILED_ROUNDS
+
     @property
     def location(self) -> SourceLocation | None:
         """The place of the line that is `executing`."""
@@ -94,8 +105,7 @@ class EvalContext:
         If they read none, no time passes and no other task runs. A poll that began after `since`
         is recent enough. A caller that looks again later need not be `patient` with silent nodes.
         """
-        if self.poll is not None:
-            reads = status_reads(things, self.scope())
+        if self.poll is not None and (reads := list(status_reads(things, self.scope()))):
             await self.poll(reads if patient else (StatusRead(e.node, False) for e in reads), since)
 
     def nodes_to_poll(self, condition: Any, *, over_time: bool = False) -> set[NodeView]:

@@ -5,7 +5,7 @@ about the host is written.
 """
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import IO, Any
 
@@ -13,6 +13,8 @@ from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.history.jsonl import SURROGATE_ERRORS
 from planc_runtime.plan.values.value_formatting import as_text
 from planc_vocabulary.format_versions import EVENTS
+
+_ANNOUNCED = ("step", "fault")
 
 
 class EventLog:
@@ -38,7 +40,13 @@ class EventLog:
         return self._clock()
 
     def add(self, kind: str, **fields: Any) -> None:
-        """Write an event. Raises CannotRun if the file cannot be written."""
+        """Write an event, and announce it if a display follows its kind. Raises CannotRun."""
+        event = self.add_unannounced(kind, fields)
+        if self._listener is not None and kind in _ANNOUNCED:
+            self._listener(event)
+
+    def add_unannounced(self, kind: str, fields: Mapping[str, Any]) -> dict[str, Any]:
+        """Write an event and return it. Raises CannotRun if the file cannot be written."""
         event = {"t": round(self._clock(), 6), "kind": kind, **fields}
         if not self._version_written:
             event["version"], self._version_written = EVENTS, True
@@ -48,8 +56,7 @@ class EventLog:
             # Entering the context for every event would cost as much as encoding it.
             with writing(self._path):
                 raise
-        if self._listener is not None:
-            self._listener(event)
+        return event
 
     def close(self) -> None:
         with writing(self._path):

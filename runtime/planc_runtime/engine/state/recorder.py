@@ -12,6 +12,7 @@ from typing import Any
 
 from planc_runtime.backend_support.tenancy import Tenancy
 from planc_runtime.backends.catalog import traits_of
+from planc_runtime.engine import stopwatch
 from planc_runtime.engine.judge.dispatch import judge_observed
 from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.judge.run_results import RunResults
@@ -140,14 +141,17 @@ class Recorder:
         if self.part is not None and text not in self.part.doubts:
             self.part.doubts.append(text)
 
-    def emit(self, kind: str, **fields: Any) -> None:
+    def emit(self, kind: str, /, *, is_routine: bool = False, **fields: Any) -> None:
+        """Write an event. The display of progress does not hear of a routine one."""
         if kind == "expectation" or (kind == "fault" and fields["phase"] != "reach"):
             self.has_looked_since_fault = kind == "expectation"
         if self.quiet and kind in ("step", "expectation"):
             return
         if self.before_turn is not None and kind in ("fault", "node", "restarting"):
             self.before_turn()
-        if self.is_recording:
+        if self.is_recording and is_routine:
+            self._events.add_unannounced(kind, fields)
+        elif self.is_recording:
             self._events.add(kind, **fields)
         if kind == "step":
             self.notes.step_starts = self.notes.step_starts[1], self._events.now()
@@ -155,15 +159,19 @@ class Recorder:
         if kind in ("fault", "mark"):
             self.window_boundary.notify_all()
 
-    def emit_step(self, location: SourceLocation | None, text: str) -> None:
+    def emit_step(
+        self, location: SourceLocation | None, text: str, *, is_routine: bool = False
+    ) -> None:
         line = str(self.config.line(location))
         self.notes.results_before.setdefault(line, self.run_results.next_number)
-        self.emit("step", line=line, text=text)
+        self.emit("step", line=line, text=text, is_routine=is_routine)
 
-    def emit_look(self, location: SourceLocation | None, text: str) -> None:
+    def emit_look(
+        self, location: SourceLocation | None, text: str, *, is_routine: bool = False
+    ) -> None:
         """Emit a step that asks the system something."""
         self.has_looked_since_fault = True
-        self.emit_step(location, text)
+        self.emit_step(location, text, is_routine=is_routine)
 
     def show_phase(self, phase: Phase, statement: SourceLocation | None = None) -> None:
         if not self.quiet:
@@ -172,10 +180,18 @@ class Recorder:
             self.config.show_phase(phase, text)
 
     @contextmanager
-    def in_phase(self, phase: Phase, statement: SourceLocation | None) -> Iterator[None]:
-        self.show_phase(phase, statement)
-        yield
-        self.show_phase(Phase.STEP)
+    def in_phase(
+        self, phase: Phase, statement: SourceLocation | None, *, is_routine: bool = False
+    ) -> Iterator[None]:
+        """The time of a routine statement is counted, but the statement is not displayed."""
+        if is_routine and not self.quiet:
+            stopwatch.announce(phase)
+            yield
+            stopwatch.announce(Phase.STEP)
+        else:
+            self.show_phase(phase, statement)
+            yield
+            self.show_phase(Phase.STEP)
 
     @property
     def counts_failures(self) -> bool:

@@ -40,16 +40,20 @@ class WaitExtender:
         answer: Callable[[], object] = lambda: None,
         *,
         sees_load: bool = False,
+        unchanged_since: float | None = None,
     ) -> Extension | None:
         """Repeat an attempt until it holds, or until the system has had `bound` seconds to run.
 
         `answer` returns what the last attempt has seen. `sees_load` says that it would change while
-        the system works off a load. Returns None without any attempt if the host was not busy.
+        the system works off a load. `unchanged_since` is the time within the bound at which that
+        answer began. Returns None without any attempt if the host was not busy.
         """
         if not (cause := self.overload.explain_delay(since)):
             return None
         patience, evidence = self.patience(since, bound), Evidence.SLOW
         standstill = Standstill(self.overload, bound + (0.0 if sees_load else patience.backlog))
+        if unchanged_since is not None:
+            standstill.begin(answer(), unchanged_since)
         # The scenario's timeout would otherwise end the extension, and excuse a wrong answer.
         with self.time_limit.suspended(), contextlib.suppress(TimeoutError):
             async with asyncio.timeout(patience.longest_extension + _LAST_ATTEMPT):

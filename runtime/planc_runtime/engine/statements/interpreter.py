@@ -191,9 +191,12 @@ class Interpreter:
         location = caller_location()
         step = Step("call", (client, op, *args), {"on": on, "origin": origin, **clauses}, location)
         await self._steps.claims.settle_before(step)
-        self._recorder.emit_look(location, f"call {client.name}.{op}")
+        self._emit_request(location, f"call {client.name}.{op}")
         must = self._config.declaration.must_succeed(may_fail)
         return self._defined(await self._steps.request(step, must=must), step)
+
+    def _emit_request(self, location: SourceLocation, text: str) -> None:
+        self._recorder.emit_look(location, text, is_routine=self._context.is_routine(location))
 
     def _defined(self, result: Expr, source: Any) -> Expr:
         if Feature.OVERLAPS in self._config.declaration.facts.features:
@@ -213,7 +216,7 @@ class Interpreter:
         may_fail: bool = False,
     ) -> Expr:
         location = caller_location()
-        self._recorder.emit_look(location, f"http {describe(method)} {describe(url)}")
+        self._emit_request(location, f"http {describe(method)} {describe(url)}")
         options = {"headers": headers, "json": json, "body": body, "timeout": timeout}
         step = Step("http", (method, url), {**options, "origin": origin}, location)
         return await self._steps.request(step, must=self._config.declaration.must_succeed(may_fail))
@@ -236,13 +239,15 @@ class Interpreter:
     async def cluster(self, name: str, *members: Nodes, **settings: Any) -> Cluster:
         declared = declaration_builders.cluster(name, *members, **settings)
         await self.settle()
-        with spending(Phase.START):
+        with self._recorder.in_phase(Phase.START, caller_location()), spending(Phase.START):
             await self._launcher.launch([declared])
         return declared
 
     async def wait(self, seconds: Any) -> None:
         with self._recorder.in_phase(Phase.WAIT, caller_location()):
-            await self._steps.wait(seconds)
+            await self.settle()
+            async with self._steps.resting():
+                await self._steps.wait(seconds)
 
     def mark(self, name: Any) -> None:
         self._steps.mark(name)
@@ -250,7 +255,9 @@ class Interpreter:
     async def wait_until(self, condition: Any, within: Any) -> None:
         self._recorder.emit_look(caller_location(), f"wait until {describe(condition)}")
         with self._recorder.in_phase(Phase.WAIT, caller_location()):
-            await self._steps.wait_until(condition, within)
+            await self.settle()
+            async with self._steps.resting():
+                await self._steps.wait_until(condition, within)
 
     def let(self, name: str, value: Any) -> Expr:
         """Bind a name to the current value: `let old = leader(store)` keeps referring to that
@@ -320,11 +327,15 @@ class Interpreter:
 
     async def eventually(self, condition: Any, within: Any, *, xfail: str = "") -> None:
         with self._recorder.in_phase(Phase.CHECK, caller_location()):
-            await self._steps.eventually(marked(caller_location(), xfail), condition, within)
+            await self._steps.claims.settle_before_check(condition)
+            async with self._steps.resting():
+                await self._steps.eventually(marked(caller_location(), xfail), condition, within)
 
     async def stays(self, condition: Any, seconds: Any, *, xfail: str = "") -> None:
         with self._recorder.in_phase(Phase.CHECK, caller_location()):
-            await self._steps.stays(marked(caller_location(), xfail), condition, seconds)
+            await self._steps.claims.settle_before_check(condition)
+            async with self._steps.resting():
+                await self._steps.stays(marked(caller_location(), xfail), condition, seconds)
 
     def always(self, condition: Any, *, xfail: str = "") -> Awaitable[None]:
         return self._flow.watch(condition, True, marked(caller_location(), xfail))
@@ -338,8 +349,9 @@ class Interpreter:
     async def expect(
         self, expectation: Any, window: Window | None = None, *, xfail: str = ""
     ) -> None:
-        with self._recorder.in_phase(Phase.CHECK, caller_location()):
-            location = marked(caller_location(), xfail)
+        location = marked(caller_location(), xfail)
+        is_routine = self._context.is_routine(location)
+        with self._recorder.in_phase(Phase.CHECK, location, is_routine=is_routine):
             await self._steps.expect(location, expectation, window, may_postpone=True)
 
     async def explore(self, machine: StateMachine, steps: Any, *, xfail: str = "") -> None:

@@ -4,7 +4,7 @@ import asyncio
 import itertools
 import math
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import AbstractAsyncContextManager, ExitStack, contextmanager, nullcontext
 from dataclasses import replace
 from functools import partial
 from typing import Any, NamedTuple
@@ -86,6 +86,10 @@ class _Expectation(NamedTuple):
     expectation: Any
     window: Window | None
     in_block: bool
+
+
+def _text_of(expectation: Any, window: Window | None) -> str:
+    return f"expect {describe(expectation)}" + ("" if window is None else f" {window}")
 
 
 class StepRunner:
@@ -190,6 +194,12 @@ class StepRunner:
             self._leak_checks.finish()
         elif self._leak_checks:
             self._leak_checks.abandon()
+
+    def resting(self) -> AbstractAsyncContextManager[None]:
+        """Surround a line during which the scenario only waits. See `Observer.resting`."""
+        # The name of a role must move as soon as its holder changes.
+        has_moving_names = bool(self._conditions.topology.moving_names)
+        return nullcontext() if has_moving_names else self._conditions.observer.resting()
 
     async def wait(self, seconds: Any) -> None:
         await self.claims.settle()
@@ -404,7 +414,7 @@ class StepRunner:
         location, expectation, window, _ = line
         bound = await self._prepare(location, expectation)
         earlier = {name: len(each.history) for name, each in self._oplog.call_histories.items()}
-        text = f"expect {describe(expectation)}" + ("" if window is None else f" {window}")
+        text = self._recorder.config.line(location).text or _text_of(expectation, window)
         with self._context.executing(location), ExitStack() as attributed:
             # A control learns what a check requires when that check has its result.
             if not (is_of_history := has_property(expectation)):

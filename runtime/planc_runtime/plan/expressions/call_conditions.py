@@ -4,7 +4,7 @@ Each evaluation makes the call again.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from planc_runtime.interfaces.exchange import Quote
@@ -167,7 +167,7 @@ class CallCondition(AsyncExpr):
             is_operation = self.step.kind == "call"
             names[self.poll.name] = names.get("value") if is_operation else dict(outcome.names)
             names[response_name(self.poll.name)] = outcome.names if is_operation else {}
-        return replace(scope, names=names)
+        return scope.of_round(names, scope.readings)
 
     def result_of(self, outcome: CallOutcome) -> Expr:
         """Return what `let` names after the call has had this outcome."""

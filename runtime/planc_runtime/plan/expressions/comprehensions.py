@@ -86,7 +86,7 @@ def _source_name(name: str) -> str:
 def with_source(scope: Scope, loop: Loop) -> Scope:
     """Return a scope that knows who has chosen the types of a loop's items."""
     source = origin_of_item(source_of(loop.values, scope))
-    return replace(scope, names={**scope.names, _source_name(loop.name): source})
+    return scope.of_round({**scope.names, _source_name(loop.name): source}, scope.readings)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -96,12 +96,14 @@ class Item(Expr):
     name: str
 
     def value(self, scope: Scope) -> Any:
-        return value_of(self.held(scope), scope)
+        found = self.held(scope)
+        return value_of(found, scope) if isinstance(found, Expr) else found
 
     def held(self, scope: Scope) -> Any:
-        if _hidden(self.name) not in scope.names:
-            raise Missing(f"there is no {self.name} here")
-        return scope.names[_hidden(self.name)]
+        try:
+            return scope.names[_hidden(self.name)]
+        except KeyError:
+            raise Missing(f"there is no {self.name} here") from None
 
     def source(self, scope: Scope) -> Origin:
         found: Origin = scope.names.get(_source_name(self.name), Source.PLAN)
@@ -146,7 +148,8 @@ class Loop(NamedTuple):
         return f"for {self.name} in {operand(self.values, Binding.OR)}{tests}"
 
 
-class _Round(NamedTuple):
+@dataclass(slots=True)
+class _Round:
     """A combination of items that has passed the filters, or one that has no value."""
 
     scope: Scope
@@ -241,7 +244,7 @@ class Comprehension(Expr):
             if each.error is not None:
                 raise each.error
             values.append(self._entry(each.scope))
-            if isinstance(values[-1], list | dict | str) and not is_filter:
+            if not is_filter and isinstance(values[-1], (list, dict, str)):
                 size = check_limit(CONSTANT_SIZE, size + size_of(values[-1]))
         return Each(values, left_out)
 
@@ -270,20 +273,17 @@ class Comprehension(Expr):
         fetched = scope.readings.get(id(self))
         for step in self._steps(scope, self.loops, wanted) if fetched is None else fetched:
             if isinstance(step, _Round) and fetched is not None:
-                own = replace(scope, names=step.scope.names, readings=step.scope.readings)
-                yield step._replace(scope=own)
-            elif isinstance(step, _Round | _LeftOut):
+                yield _Round(scope.of_round(step.scope.names, step.scope.readings), step.error)
+            elif isinstance(step, (_Round, _LeftOut)):
                 yield step
 
     def _steps(
         self, scope: Scope, loops: Sequence[Loop], wanted: Any = None, *, own_readings: bool = False
     ) -> Iterator[_Round | _LeftOut | _Filtering | _Needed]:
-        if not loops:
-            yield from (_Needed(each, scope) for each in only_expressions(self.key, self.item))
-            yield _Round(scope)
-            return
-        loop, meter = loops[0], scope.names.get(_METER) or Meter(self.describe)
-        yield _Needed(loop.values, scope)
+        """Only with `own_readings` does the caller fetch values, and so hear of what is needed."""
+        (loop, *inner), meter = loops, scope.names.get(_METER) or Meter(self.describe)
+        if own_readings:
+            yield _Needed(loop.values, scope)
         try:
             values = value_of(loop.values, scope)
             items = opened(values) if isinstance(values, list) else loop_items(values)
@@ -302,10 +302,10 @@ class Comprehension(Expr):
             # An index pays only for a loop that is repeated.
             if _METER in scope.names and isinstance(values, list) and items is values:
                 items = _selected(values, loop, filters[0], scope)
+        shared, name = {**scope.names, _METER: meter}, _hidden(loop.name)
         for item in items:
             meter.tick()
-            names = {**scope.names, _hidden(loop.name): item, _METER: meter}
-            own = replace(scope, names=names, readings={} if own_readings else scope.readings)
+            own = scope.of_round({**shared, name: item}, {} if own_readings else scope.readings)
             if loop.unpacks:
                 try:
                     require_parts(loop.name, Item(loop.name), own)
@@ -313,7 +313,8 @@ class Comprehension(Expr):
                     yield _Round(own, missing)
                     continue
             for condition in loop.conditions:
-                yield _Needed(condition, own)
+                if own_readings:
+                    yield _Needed(condition, own)
                 try:
                     if not is_true(condition, own):
                         break
@@ -321,7 +322,12 @@ class Comprehension(Expr):
                     yield _Round(own, missing)
                     break
             else:
-                yield from self._steps(own, loops[1:], wanted, own_readings=own_readings)
+                if inner:
+                    yield from self._steps(own, inner, wanted, own_readings=own_readings)
+                    continue
+                if own_readings:
+                    yield from (_Needed(each, own) for each in (self.key, self.item))
+                yield _Round(own)
 
     def _with_invariants(self, scope: Scope, depth: int) -> Scope:
         """Let the rounds of a loop share the parts that depend neither on it nor on later ones."""
@@ -355,7 +361,7 @@ def _selected(items: Sequence[Any], loop: Loop, condition: Any, scope: Scope) ->
 
 @dataclass(frozen=True, eq=False, slots=True)
 class ForEachItem(Expr):
-    """The results of a condition for its items, up to the first that decides them all."""
+    """The results of a condition for its items. If one can decide them all, only the last."""
 
     condition: Expr
     """A comprehension, or its short form."""
@@ -366,7 +372,9 @@ class ForEachItem(Expr):
         found = self._comprehension(scope).evaluated(
             self._results, scope, self._earlier, self.deciding
         )
-        return Truths(found, found.left_out if isinstance(found, Each) else ())
+        # All results before the last are those that decide nothing.
+        telling = found if self.deciding is None else found[-1:]
+        return Truths(telling, found.left_out if isinstance(found, Each) else ())
 
     def _results(self, comprehension: Comprehension, scope: Scope) -> Each:
         results: list[bool] = []
@@ -422,7 +430,8 @@ class ForEachItem(Expr):
         counts = {True: 0, False: 0}
         examples: dict[bool, list[tuple[int, Scope]]] = {True: [], False: []}
         rounds = (each for each in comprehension.rounds(scope) if isinstance(each, _Round))
-        for index, (own, error) in enumerate(rounds):
+        for index, each in enumerate(rounds):
+            own, error = each.scope, each.error
             try:
                 holds = error is None and is_true(comprehension.item, own)
             except Missing:

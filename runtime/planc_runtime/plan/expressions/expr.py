@@ -295,10 +295,12 @@ async def prefetch(thing: Any, scope: Scope) -> None:
 
 
 def subexpressions(thing: Any) -> Iterator[Expr]:
-    if isinstance(thing, Expr):
-        yield thing
-        for part in thing.parts():
-            yield from subexpressions(part)
+    """Yield an expression and all its parts, from the outside in and from left to right."""
+    pending = [thing] if isinstance(thing, Expr) else []
+    while pending:
+        yield (expression := pending.pop())
+        if parts := expression.parts():
+            pending += reversed([*parts])
 
 
 def without_name(thing: Any) -> Any:
@@ -307,7 +309,7 @@ def without_name(thing: Any) -> Any:
 
 
 def only_expressions(*things: Any) -> tuple[Expr, ...]:
-    return tuple(thing for thing in things if isinstance(thing, Expr))
+    return tuple([thing for thing in things if isinstance(thing, Expr)])
 
 
 @dataclass(frozen=True, slots=True)
@@ -422,7 +424,7 @@ class NamedValue(Expr):
         return found or ("the reply" if self.location else describe(self.known))
 
     def parts(self) -> Iterable[Expr]:
-        return only_expressions(self.known)
+        return (self.known,) if isinstance(self.known, Expr) else ()
 
 
 @dataclass(frozen=True, eq=False, slots=True)

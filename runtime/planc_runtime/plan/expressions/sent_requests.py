@@ -1,6 +1,7 @@
 """The requests of a workload as a list of records, each of which exists only while it is read."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from copy import copy
 from typing import Any
@@ -11,15 +12,20 @@ from planc_runtime.history.operation_kinds import FLOW, kind_of
 from planc_runtime.plan.declarations.entities import Client, Workload
 from planc_runtime.plan.declarations.requests import NOTHING, Http
 from planc_runtime.plan.expressions.compound_expr import deep_value
+from planc_runtime.plan.expressions.earlier_rounds import EarlierRounds
 from planc_runtime.plan.expressions.written_cells import inserted_text
 from planc_runtime.plan.functions.builtin_functions import reads_cookie
 from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.instants import Instant
-from planc_runtime.plan.values.nodeset import Requests
+from planc_runtime.plan.values.list_index import Growing
+from planc_runtime.plan.values.nodeset import Requests, field_of
 from planc_runtime.plan.values.scope import Scope
 
 _SENT_FIELDS = {"method": "method", "path": "path", "query": "path", "json": "json", "text": "body"}
 """The part of a declared request from which each field is computed."""
+
+type _Columns = defaultdict[Hashable, EarlierRounds]
+"""The fields that a plan has read from all requests, so that a look adds only the new ones."""
 
 
 class SentRequests(Sequence[Any], Requests):  # type: ignore[misc, metaclass]
@@ -28,8 +34,13 @@ class SentRequests(Sequence[Any], Requests):  # type: ignore[misc, metaclass]
     is_lazy = True
 
     def __init__(
-        self, client: Client | None, operations: Sequence[Operation], origin: float
+        self,
+        client: Client | None,
+        operations: Sequence[Operation],
+        origin: float,
+        columns: _Columns | None = None,
     ) -> None:
+        self._columns = columns
         self._client = client
         self._origin = origin
         self.operations = operations
@@ -46,6 +57,12 @@ class SentRequests(Sequence[Any], Requests):  # type: ignore[misc, metaclass]
             return SentRequests(self._client, found, self._origin)
         return _Record(self._client, found, self._origin)
 
+    def column(self, name: str) -> list[Any]:
+        if self._columns is None:
+            return super().column(name)
+        earlier = self._columns[type(name), name, self._client, self._origin]
+        return earlier.results(self, lambda new: [field_of(each, name) for each in new]).copy()
+
     def __eq__(self, other: object) -> bool:
         return isinstance(other, list) and len(self) == len(other) and list(self) == list(other)
 
@@ -61,7 +78,7 @@ class SentRequests(Sequence[Any], Requests):  # type: ignore[misc, metaclass]
         return f"a list of {len(self):,} requests"
 
 
-class _Snapshot(Sequence[Operation]):
+class _Snapshot(Sequence[Operation], Growing):
     """The present state of a list that only grows, taken without copying the list."""
 
     def __init__(self, operations: list[Operation], in_flight: Iterable[int]) -> None:
@@ -81,6 +98,11 @@ class _Snapshot(Sequence[Operation]):
         position = self._positions[index]
         return self._copies.get(position, self._operations[position])
 
+    def shared_with(self, other: Sequence[Any]) -> int | None:
+        if not isinstance(other, _Snapshot) or other._operations is not self._operations:
+            return None
+        return min([len(self), len(other), *self._copies, *other._copies])
+
 
 class RequestCollector:
     """Collector of a workload's requests, which goes through each part of the history once."""
@@ -92,6 +114,7 @@ class RequestCollector:
         self._own: list[Operation] = []
         self._in_flight: list[int] = []
         """The positions of the requests that had not ended."""
+        self._columns: _Columns = defaultdict(EarlierRounds)
 
     def requests(
         self, runs: Sequence[Workload], history: Sequence[Operation], origin: float = 0.0
@@ -114,7 +137,8 @@ class RequestCollector:
         self._seen, self._last_seen = len(history), history[-1] if history else None
         clients = {each.client for each in runs if each.name == self._workload}
         sent = _Snapshot(self._own, self._in_flight)
-        return SentRequests(clients.pop() if len(clients) == 1 else None, sent, origin)
+        client = clients.pop() if len(clients) == 1 else None
+        return SentRequests(client, sent, origin, self._columns)
 
 
 class _Record(dict[str, Any]):

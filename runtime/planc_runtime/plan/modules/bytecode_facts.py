@@ -22,6 +22,7 @@ from planc_vocabulary.scenario_facts import (
     COMPUTED_LIMIT,
     DELIVERY_LATENCY,
     LATENCY_FIELD,
+    LOOKING_BACK,
     Facts,
     Feature,
 )
@@ -54,7 +55,7 @@ _FEATURES = dict.fromkeys((*_EXPECTATIONS, ".explore", ".play"), Feature.EXPECTA
     "on_port": Feature.ON_PORT,
     "at_step": Feature.AT_STEP,
     "status_of": Feature.STATUS,
-    "changed": Feature.CHANGED,
+    **dict.fromkeys(LOOKING_BACK, Feature.CHANGED),
 }
 _FIELDS = {LATENCY_FIELD: Feature.STEP_LATENCY, "status": Feature.STATUS}
 

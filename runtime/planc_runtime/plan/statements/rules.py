@@ -144,7 +144,8 @@ class Rounds(TimeBound):
 class Attempts(TimeBound):
     """The time of a call that `until`, `eventually` or `wait until` repeats.
 
-    `every` is the plan's pause between two attempts, or None. Only planc's own pause backs off.
+    `every` is the plan's pause between two attempts, or None. planc's own pause doubles from
+    `first_pause` up to its usual length, or beyond that if it `backs_off`.
     """
 
     def __init__(
@@ -154,11 +155,15 @@ class Attempts(TimeBound):
         every: Any,
         scope: Scope,
         *,
+        first_pause: float = POLL_INTERVAL,
         backs_off: bool = False,
     ) -> None:
         super().__init__(seconds, clock)
-        self._pause = POLL_INTERVAL if every is None else time_bound(every, scope)
-        self._longest = _LONGEST_BACKOFF if backs_off and every is None else self._pause
+        if every is None:
+            self._pause = first_pause
+            self._longest = _LONGEST_BACKOFF if backs_off else POLL_INTERVAL
+        else:
+            self._pause = self._longest = time_bound(every, scope)
 
     def pause(self) -> float:
         """Return the seconds to wait after an attempt that has not met the condition."""

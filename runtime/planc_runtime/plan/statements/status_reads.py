@@ -7,6 +7,7 @@ use up a unique number. So it may name more nodes than the line reads, but never
 import contextlib
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields, is_dataclass
+from types import NoneType
 from typing import Any, NamedTuple
 
 from planc_runtime.plan.declarations.entities import Cluster
@@ -23,6 +24,9 @@ from planc_runtime.plan.values.evaluation_errors import Missing
 from planc_runtime.plan.values.nodeset import NodeSet, NodeView
 from planc_runtime.plan.values.scope import Scope
 
+_READERS = (InRole, CountBy, ChangedNodes, Python, Field, Call)
+_SCALARS = (str, int, float, NoneType)
+
 
 class StatusRead(NamedTuple):
     node: NodeView
@@ -32,6 +36,8 @@ class StatusRead(NamedTuple):
 
 def status_reads(thing: Any, scope: Scope) -> Iterator[StatusRead]:
     """Yield the reads of an expression, a step or a fault, or of a collection of them."""
+    if isinstance(thing, Step | CallCondition) and not _may_read(thing):
+        return
     match thing:
         case Fault() if _has(ChangedNodes, thing):
             return  # It waits for the poll that shows a change, which must not come before it.
@@ -53,6 +59,11 @@ def status_reads(thing: Any, scope: Scope) -> Iterator[StatusRead]:
         case _:
             for part in parts_of(thing):
                 yield from status_reads(part, scope)
+
+
+def _may_read(thing: Any) -> bool:
+    """Tell quickly that a step reads no status, which is true of most steps in a loop."""
+    return any(isinstance(part, _READERS) for part in all_parts(thing))
 
 
 def _unnamed_reads(expr: Expr, scope: Scope) -> Iterator[StatusRead]:
@@ -93,9 +104,11 @@ def _has(kind: type[Expr], thing: Any) -> bool:
 
 def all_parts(thing: Any) -> Iterator[Any]:
     """Yield an expression, a step or a fault, and all that it consists of."""
-    yield thing
-    for part in parts_of(thing):
-        yield from all_parts(part)
+    pending = [thing]
+    while pending:
+        yield (part := pending.pop())
+        if not isinstance(part, _SCALARS):
+            pending += reversed([*parts_of(part)])
 
 
 def named_nodes(thing: Any, scope: Scope) -> Iterator[NodeView]:
@@ -115,6 +128,8 @@ def named_nodes(thing: Any, scope: Scope) -> Iterator[NodeView]:
 
 def parts_of(thing: Any) -> Iterable[Any]:
     match thing:
+        case list() | tuple():
+            return thing
         case CallCondition():
             return thing.step, thing.has
         case RunExpectation() if is_dataclass(thing):
@@ -133,6 +148,4 @@ def parts_of(thing: Any) -> Iterable[Any]:
             return (thing.target,)
         case Mapping():
             return thing.values()
-        case list() | tuple():
-            return thing
     return ()

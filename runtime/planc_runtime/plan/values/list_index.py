@@ -73,12 +73,22 @@ def distinct_values(values: Iterable[Any]) -> list[Any]:
     return found
 
 
+class Growing:
+    """The state of a growing list, which knows what it shares with its other states."""
+
+    def shared_with(self, other: Sequence[Any]) -> int | None:
+        """Return the `common_start`, or None if the other is no state of the same list."""
+        raise NotImplementedError
+
+
 def common_start(one: Sequence[Any], other: Sequence[Any]) -> int:
     """Return how many of their first items two lists share, as a list does with its older self."""
     if one is other:
         return len(one)
     # A view of the history makes its items again from the operations.
     one, other = (getattr(each, "operations", each) for each in (one, other))
+    if isinstance(one, Growing) and (shared := one.shared_with(other)) is not None:
+        return shared
     return next(
         compress(count(), map(operator.is_not, one, other, strict=False)), min(len(one), len(other))
     )

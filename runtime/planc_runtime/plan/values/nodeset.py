@@ -92,6 +92,10 @@ class Records(list[Any]):
 class Requests(Records):
     """The requests that a mock or a workload has so far. The next list begins as this one does."""
 
+    def column(self, name: str) -> list[Any]:
+        """Return a field of each request."""
+        return [field_of(each, name) for each in self]
+
 
 class FilteredOut(list[Any]):
     """An empty list that had items before a filter, so that `all` of it has checked something."""
@@ -275,6 +279,8 @@ def field_of(value: Any, key: Any) -> Any:
             raise Missing(f"an empty list has no {key!r}")
         case FilteredOut() if isinstance(key, str):
             return value
+        case Requests() if isinstance(key, str):
+            return flat(value.column(key))
         case list() | tuple() if isinstance(key, str):
             return flat([field_of(item, key) for item in value])
         case Mapping():

@@ -122,6 +122,22 @@ class Scope:
             warn=self.warn,
         )
 
+    def of_round(self, names: Mapping[str, Any], readings: dict[int, Any]) -> Scope:
+        """Return a copy for a round of a loop, which `replace` would make five times as slowly."""
+        return Scope(
+            names,
+            self.view,
+            self.since,
+            self.rng,
+            self.taken,
+            readings,
+            self.replaced,
+            self.strict_types,
+            self.warn,
+            self.omits_down_nodes,
+            self.invariants,
+        )
+
     def origin(self) -> float:
         """Return the time from which `at`, windows and the times of requests count."""
         origin: Callable[[], float] = self.names.get(ORIGIN, float)

@@ -1,11 +1,14 @@
 """A status costs little while no line reads it, and each line still sees what it needs."""
 
 import json
+from itertools import takewhile
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from acceptance.ground_truth.runner import run_plan
+from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.results.events import StatusEvent, read_events
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.additions import Added
@@ -149,3 +152,51 @@ def test_a_secret_in_a_difference_is_masked(tmp_path: Path) -> None:
     text = events_path(tmp_path).read_text()
     assert secret not in text
     assert '"token": "***' in text
+
+
+@pytest.fixture
+def in_real_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let the observer treat a simulation as it treats real nodes."""
+    start = Observer.__post_init__
+
+    def start_as_real(observer: Observer) -> None:
+        observer.world = SimpleNamespace(name="local", real_time=True, now=observer.world.now)
+        start(observer)
+
+    monkeypatch.setattr(Observer, "__post_init__", start_as_real)
+
+
+ROLE = "role leader when status.late"
+
+
+@pytest.mark.usefixtures("in_real_time")
+@pytest.mark.parametrize(
+    ("body", "least", "most"),
+    [
+        ("wait 10s", 20, 30),
+        ("wait until n1.status.polls >= 100 within 20s", 100, 125),
+        ("wait 10s\nexpect leader_changes(store) >= 0", 200, 210),
+        ('over 10s { at 1s mark "m" }', 200, 210),
+    ],
+)
+def test_a_wait_polls_only_the_roles_that_it_needs(
+    tmp_path: Path, body: str, least: int, most: int
+) -> None:
+    summary = run(tmp_path, f"expect n1.running\n{body}", ROLE)
+    assert summary.verdict is ScenarioVerdict.PASSED
+    assert least <= summary.added[Added.STATUS_PROBE] <= most
+
+
+@pytest.mark.usefixtures("in_real_time")
+def test_the_roles_are_current_when_a_wait_ends(tmp_path: Path) -> None:
+    run(tmp_path, 'expect n1.running\nwait 1500ms\nmark "after"', ROLE)
+    events = [json.loads(each) for each in events_path(tmp_path).read_text().splitlines()]
+    before = takewhile(lambda each: each["kind"] != "mark", events)
+    assert {each["node"] for each in before if each.get("role") == "leader"} == {"n1", "n2"}
+
+
+@pytest.mark.usefixtures("in_real_time")
+def test_a_wait_looks_again_within_its_first_period(tmp_path: Path) -> None:
+    body = "let seen = n1.status.polls\neventually within 1s n1.status.polls >= seen + 3"
+    (result,) = run(tmp_path, body).expectations
+    assert result.data["value"] < 0.05
