@@ -34,6 +34,8 @@ class Row:
     statuses: tuple[int, ...] = (0,)
     preparation: str = ""
     """A command that runs first, and is not measured."""
+    edit: tuple[str, str, str] | None = None
+    """A file, and a text in it with its replacement. The project is committed before the edit."""
 
     @property
     def verb(self) -> str:
@@ -65,8 +67,17 @@ def measure(row: Row, size: int, seed: int) -> Usage:
         write_project(root, row, size, seed)
         if row.preparation:
             _run(root, row.preparation.format(seed=seed), (0,))
+        if row.edit:
+            _commit_and_edit(root, *row.edit)
         stored = next((each.parent for each in root.glob("reports/**/record.jsonl")), None)
         return _run(root, row.command.format(size=size, seed=seed, scenario=stored), row.statuses)
+
+
+def _commit_and_edit(root: Path, name: str, old: str, new: str) -> None:
+    identity = ("-c", "user.name=planc", "-c", "user.email=planc@example.com")
+    for words in (("init",), ("add", "."), ("commit", "-m", "Before")):
+        subprocess.run(["git", *identity, *words], cwd=root, check=True, capture_output=True)
+    (root / name).write_text((root / name).read_text().replace(old, new))
 
 
 def _run(root: Path, command: str, expected: tuple[int, ...]) -> Usage:

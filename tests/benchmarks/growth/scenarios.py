@@ -107,6 +107,51 @@ run traffic for $size * 1s {
   always p99 latency < 1s
 }
 """
+_WATCHED_FIELDS = """
+run traffic for $size * 1s {
+  always all(traffic.requests.outcome != "fail")
+  never "fail" in traffic.requests.outcome
+}
+"""
+_PROGRESS = """
+run traffic for $size * 1s {
+  wait until count(traffic.requests) >= 50 * $size within $size * 1s
+}
+"""
+_CHECKED_CALLS = """
+call kv.write("a", 1)
+for i in 1..$size { expect call kv.read("a") has value == 1 }
+"""
+_WAITS = """
+for i in 1..$size {
+  call kv.write("a", i)
+  wait until call kv.read("a") has value == i within 1s
+}
+"""
+_COMPREHENSIONS = """
+expect count([order.price * 2 for order in orders if order.id % 2 == 0]) <= $size
+expect count({ order.id: order.owner for order in orders }) == $size
+"""
+_PYTHON_FORMS = """
+let ids = { order.id for order in orders }
+expect count(ids | ids) == count(ids & ids) and count(ids ^ ids) == 0
+expect count([0, *orders.id]) == $size + 1
+expect count([{ **order, name: "{order.id:05}" } for order in orders]) == $size
+"""
+_ASSIGNMENTS = """
+let prices = {}
+let low, high = [0, 1]
+for order in orders {
+  set prices[order.id] = order.price
+  set low, high = high, low
+}
+expect count(prices) == $size and low + high == 1
+"""
+_GENERATED = """
+for text in $size values like { type: "string" } {
+  call kv.write("a", text)
+}
+"""
 _MEASURES = """
 run traffic for $size * 1s
 let usual = throughput before 1s
@@ -152,17 +197,25 @@ _CONFIGURED = _project(_ONE_CALL, header="for level in $numbers")
 
 ROWS = (
     _run("calls", 150, "rounds", _project(_CALLS)),
+    _run("checked-calls", 500, "rounds", _project(_CHECKED_CALLS)),
+    _run("waits", 150, "rounds", _project(_WAITS)),
+    _run("generated", 50, "values", _project(_GENERATED)),
     _run("together", 150, "rounds", _project(_TOGETHER)),
     _run("configurations", 6, "configurations", _CONFIGURED),
     _of_orders("distinct", 4000, _DISTINCT),
     _of_orders("in", 2000, _SEARCHES),
     _of_orders("groups", 1000, _GROUPS),
     _of_orders("loop", 120, _LOOP),
+    _of_orders("comprehensions", 5000, _COMPREHENSIONS),
+    _of_orders("python-forms", 2000, _PYTHON_FORMS),
+    _of_orders("assignments", 200, _ASSIGNMENTS),
     _run("log", 15, "s", _project(_SEARCHED_LOG, log_lines=100)),
     _run("watched-log", 10, "s", _project(_WATCHED_LOG, log_lines=100)),
     _run("mock", 200, "requests", _project(_COUNTED_REQUESTS, _MOCK)),
     _run("watched-mock", 150, "requests", _project(_WATCHED_MOCK, _MOCK)),
     _run("watched-load", 4, "s", _project(_WATCHED_LOAD)),
+    _run("watched-fields", 4, "s", _project(_WATCHED_FIELDS)),
+    _run("progress", 4, "s", _project(_PROGRESS)),
     _run("measures", 20, "s", _project(_MEASURES)),
     _run("properties", 20, "s", _project(_PROPERTIES)),
     _run("faults", 30, "faults", _project(_FAULTS, nodes=3)),

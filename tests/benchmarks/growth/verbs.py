@@ -64,6 +64,18 @@ def many_scenarios(size: int, rng: Random) -> Mapping[str, str]:
     return _plan(rng, *scenarios, scenario("last", f"{_LAST_LINE} or secure"), header=header)
 
 
+def many_configurations(size: int, rng: Random) -> Mapping[str, str]:
+    """The folders `old` and `new` are two versions of the project."""
+    text = many_scenarios(10, rng)[_MAIN].replace("or secure", "or level == 0")
+    text = text.replace("for secure in [false, true]", f"for level in 1..{size}")
+    versions = {"old": text.replace("latency < 2s", "latency < 1s"), "new": text}
+    return {_MAIN: text} | {
+        f"{folder}/{name}": content
+        for folder, plan in versions.items()
+        for name, content in ((_MAIN, plan), ("planc.yaml", "backend: sim\n"))
+    }
+
+
 def many_declarations(size: int, rng: Random) -> Mapping[str, str]:
     declarations = (
         f"\nlet limit{number} = {rng.randrange(1, 9)}s\n"
@@ -131,5 +143,23 @@ ROWS = (
     *_rows(many_declarations, 60, "declarations", "compile lint diff"),
     *_rows(many_plans, 10, "plans", "check list"),
     *_rows(many_libraries, 60, "libraries", "compile"),
+    Row("diff-configurations", 6, "configurations", many_configurations, "diff old new"),
+    Row(
+        "run-one-configuration",
+        6,
+        "configurations",
+        many_configurations,
+        f"run {_MAIN}::test_last_level_1",
+        preparation="compile plans",
+    ),
+    Row(
+        "run-changed",
+        30,
+        "plans",
+        many_plans,
+        "run --changed-since HEAD",
+        preparation="compile",
+        edit=("plans/p0.plan", "50% * usual0", "40% * usual0"),
+    ),
     Row("check-misspelt", 100, "names", misspelt_names, _COMMANDS["check"], statuses=(1,)),
 )
