@@ -88,6 +88,8 @@ class ScenarioConfig:
     errors: ErrorSamples = field(default_factory=ErrorSamples, kw_only=True, compare=False)
     """The errors that the loads and the checks of this run got."""
     builds: BuildUse = field(default_factory=BuildUse, kw_only=True, compare=False)
+    generated: set[str] = field(default_factory=set, kw_only=True, compare=False)
+    """The names and the workloads whose values this run has generated from a schema."""
     _lines: dict[SourceLocation, PlanLine] = field(default_factory=dict, init=False, compare=False)
     run: Run = Run.DECLARED
     fresh_keys: bool = False

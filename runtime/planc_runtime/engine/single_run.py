@@ -70,6 +70,7 @@ lazy from planc_runtime.engine.builds.withheld_builds import (
 )
 lazy from planc_runtime.engine.compose.compose_stacks import with_stacks
 lazy from planc_runtime.engine.coverage_measurement import CoverageMeasurement
+lazy from planc_runtime.engine.inputs.generator_server import GeneratorServer
 lazy from planc_runtime.engine.summary.early_endings import (
     Excluded,
     is_scenario_error,
@@ -78,6 +79,8 @@ lazy from planc_runtime.engine.summary.early_endings import (
 
 LONG_HISTORY = 50_000
 """The number of operations from which their memory is worth the time of a garbage collection."""
+_projects_with_generators: set[Path] = set()
+"""Those in which a run has generated values, so that their further runs get a server for that."""
 
 
 def run_once(
@@ -94,7 +97,12 @@ def run_once(
     has_other_user = any(each.service.user for cluster in clusters for each in cluster.members)
     with work_folder(config.output, is_passable=has_other_user and user_id() == 0) as work:
         copy_plan(plan, work.path)
-        return _run_in(work, replace(config, folder=work.path), parameters, summary)
+        if config.real_root in _projects_with_generators:
+            GeneratorServer.keep_for(config.real_root)
+        finished = _run_in(work, replace(config, folder=work.path), parameters, summary)
+    if config.generated:
+        _projects_with_generators.add(config.real_root)
+    return finished
 
 
 def _run_in(

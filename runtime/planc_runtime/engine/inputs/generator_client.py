@@ -5,12 +5,12 @@ import contextlib
 import json
 import os
 import subprocess
-import sys
 import tempfile
 from collections.abc import Mapping
 from typing import Any
 
 from planc_host.program_lookup import install_extra
+from planc_runtime.engine.inputs.generator_server import GeneratorServer, start_generator
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.usercode.dispatcher import UserCode
@@ -42,29 +42,30 @@ class GeneratorClient:
         self._name = name
         # A simulation must block meanwhile, or virtual time would advance.
         self._blocks = not world.real_time
-        with contextlib.ExitStack() as stack:
+        self._process: subprocess.Popen[bytes] | None = None
+        with contextlib.ExitStack() as stack, contextlib.ExitStack() as theirs:
             # Output from user code could fill a pipe, so it goes to a file.
             self._stderr = stack.enter_context(tempfile.TemporaryFile())
-            extra_env = {
-                "PYTHONPATH": os.pathsep.join(filter(None, sys.path)),
-                "HYPOTHESIS_STORAGE_DIRECTORY": str(config.root / ".planc" / "hypothesis"),
-            }
-            self._process = subprocess.Popen(
-                [sys.executable, "-P", "-m", "planc_runtime.engine.inputs.generator_process"],
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                stderr=self._stderr,
-                env={**os.environ, **extra_env},
-                text=True,
-                encoding="utf-8",
-            )
+            (stdin, to_generator), (from_generator, stdout) = os.pipe(), os.pipe()
+            theirs.callback(os.close, stdin)
+            theirs.callback(os.close, stdout)
+            self._input = stack.enter_context(open(to_generator, "wb", buffering=0))
+            self._output = stack.enter_context(open(from_generator, "rb"))
+            # The user's code must see the files of this run, so it cannot use the server.
+            server = None
+            if "python" not in wanted:
+                config.generated.add(name)
+                server = GeneratorServer.current
+            if server is None or not server.fork(stdin, stdout, self._stderr):
+                self._process = start_generator(
+                    config.root, stdin=stdin, stdout=stdout, stderr=self._stderr
+                )
             stack.pop_all()
         self._send(json.dumps(wanted, default=str))
 
     async def next(self) -> list[Any]:
         """Return the next value in a list, or an empty list after the last. Raises CannotRun."""
-        assert self._process.stdout is not None
-        read = self._process.stdout.readline
+        read = self._output.readline
         line = read() if self._blocks else await asyncio.to_thread(read)
         response = json.loads(line) if line else {"error": self._error_output()}
         if "error" in response:
@@ -77,16 +78,18 @@ class GeneratorClient:
 
     def close(self) -> None:
         if not self._stderr.closed:
-            self._process.kill()
-            self._process.communicate()
+            # A fork of the server ends when it finds its input closed.
+            self._input.close()
+            if self._process is not None:
+                self._process.kill()
+                self._process.wait()
+            self._output.close()
             self._stderr.close()
 
     def _send(self, line: str) -> None:
-        assert self._process.stdin is not None
         # The next read reports why the process has exited.
         with contextlib.suppress(BrokenPipeError):
-            self._process.stdin.write(f"{line}\n")
-            self._process.stdin.flush()
+            self._input.write(f"{line}\n".encode())
 
     def _error_output(self) -> str:
         self._stderr.seek(0)

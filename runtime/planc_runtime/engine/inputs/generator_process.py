@@ -8,6 +8,8 @@ out  {"done": true}, or {"error": REASON, "help": FIX}
 import contextlib
 import json
 import os
+import signal
+import socket
 import sys
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -18,6 +20,8 @@ from hypothesis import strategies as st
 from hypothesis.errors import Unsatisfiable
 lazy from pydantic_core import PydanticSerializationError, to_jsonable_python
 
+from planc_host.system_calls.forks import fork_quietly
+from planc_runtime.engine.inputs.generator_server import SERVE_OPTION
 from planc_runtime.engine.inputs.schema_strategies import like, unlike
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.interfaces.text_conversion import bytes_text
@@ -30,6 +34,8 @@ class TrialFailed(Exception):
 
 
 def main() -> None:
+    if SERVE_OPTION in sys.argv:
+        _fork_for_each_request()
     wanted = json.loads(sys.stdin.readline())
     # Output from user modules must not mix with the protocol.
     answers = os.fdopen(os.dup(sys.stdout.fileno()), "w", encoding="utf-8")
@@ -62,6 +68,21 @@ def main() -> None:
     else:
         message = {}
     send(json.dumps(message or {"done": True}))
+
+
+def _fork_for_each_request() -> None:
+    """Return only in a fork, whose standard streams are then those of the request."""
+    signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    with socket.socket(fileno=os.dup(0)) as line:
+        while streams := socket.recv_fds(line, 1, 3)[1]:
+            is_fork = not fork_quietly()
+            for number, stream in enumerate(streams):
+                if is_fork:
+                    os.dup2(stream, number)
+                os.close(stream)
+            if is_fork:
+                return
+    os._exit(0)
 
 
 def _strategy(wanted: dict[str, Any]) -> st.SearchStrategy[Any]:

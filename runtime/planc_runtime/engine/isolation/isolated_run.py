@@ -49,6 +49,7 @@ class _Learned(NamedTuple):
     modules: list[str]
     records: set[str]
     fallback: TriggerFallback | None
+    generated: set[str]
 
 
 def run_isolated(
@@ -105,7 +106,8 @@ def _run(
             return execute(config, settings)
     finally:
         modules = [name for name in list(sys.modules) if name not in loaded and _is_common(name)]
-        in_parent(learn, _Learned(SECRETS, cut.whole, modules, built_validators(), config.fallback))
+        records, fallback = built_validators(), config.fallback
+        in_parent(learn, _Learned(SECRETS, cut.whole, modules, records, fallback, config.generated))
         if Entered.view is not None:
             Entered.view.keep_bytecode()
 
@@ -114,6 +116,7 @@ def _learn(config: ScenarioConfig, learned: _Learned) -> None:
     SECRETS.adopt(learned.secrets)
     for short, whole in learned.whole_lists.items():
         CutLists.note(short, whole)
+    config.generated.update(learned.generated)
     _wanted.extend(learned.modules)
     _wanted_records.update(learned.records)
     if config.fallback is not None and learned.fallback is not None:
