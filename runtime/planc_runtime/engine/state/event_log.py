@@ -14,7 +14,8 @@ from planc_runtime.history.jsonl import SURROGATE_ERRORS
 from planc_runtime.plan.values.value_formatting import as_text
 from planc_vocabulary.format_versions import EVENTS
 
-_ANNOUNCED = ("step", "fault")
+_UNANNOUNCED = ("status", "expectation")
+"""These events are frequent, and no display of progress shows them."""
 
 
 class EventLog:
@@ -40,9 +41,9 @@ class EventLog:
         return self._clock()
 
     def add(self, kind: str, **fields: Any) -> None:
-        """Write an event, and announce it if a display follows its kind. Raises CannotRun."""
+        """Write and announce an event. Raises CannotRun if the file cannot be written."""
         event = self.add_unannounced(kind, fields)
-        if self._listener is not None and kind in _ANNOUNCED:
+        if self._listener is not None and kind not in _UNANNOUNCED:
             self._listener(event)
 
     def add_unannounced(self, kind: str, fields: Mapping[str, Any]) -> dict[str, Any]:
