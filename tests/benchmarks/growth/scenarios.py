@@ -115,7 +115,10 @@ run traffic for $size * 1s {
 """
 _PROGRESS = """
 run traffic for $size * 1s {
-  wait until count(traffic.requests) >= 50 * $size within $size * 1s
+  at 0s {
+    wait until count(traffic.requests) >= 50 * $size within $size * 1s
+    mark "halfway"
+  }
 }
 """
 _CHECKED_CALLS = """

@@ -66,7 +66,7 @@ def many_scenarios(size: int, rng: Random) -> Mapping[str, str]:
 
 def many_configurations(size: int, rng: Random) -> Mapping[str, str]:
     """The folders `old` and `new` are two versions of the project."""
-    text = many_scenarios(10, rng)[_MAIN].replace("or secure", "or level == 0")
+    text = many_scenarios(10, rng)[_MAIN].replace(" or secure", " or level == 0")
     text = text.replace("for secure in [false, true]", f"for level in 1..{size}")
     versions = {"old": text.replace("latency < 2s", "latency < 1s"), "new": text}
     return {_MAIN: text} | {

@@ -72,6 +72,8 @@ def main() -> None:
 
 def _fork_for_each_request() -> None:
     """Return only in a fork, whose standard streams are then those of the request."""
+    if sys.platform == "win32":
+        raise OSError("Windows cannot fork")
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     with socket.socket(fileno=os.dup(0)) as line:
         while streams := socket.recv_fds(line, 1, 3)[1]:

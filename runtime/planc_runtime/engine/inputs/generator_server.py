@@ -59,6 +59,8 @@ class GeneratorServer:
 
     def fork(self, *streams: int | IO[bytes]) -> bool:
         """Ask for a generator with these standard streams. Return False if the server has gone."""
+        if sys.platform == "win32":
+            return False
         with suppress(OSError):
             descriptors = [each if isinstance(each, int) else each.fileno() for each in streams]
             return bool(socket.send_fds(self._line, [b"!"], descriptors))
