@@ -18,8 +18,10 @@ Durations = Mapping[str, float]
 
 
 def read_durations(roots: Iterable[Path]) -> dict[str, float]:
-    texts = (ProjectCache(root).read(_ENTRY, _VERSION) for root in roots)
-    return {**json.loads(text) for text in texts if text is not None}
+    found: dict[str, float] = {}
+    for root in roots:
+        found |= json.loads(ProjectCache(root).read(_ENTRY, _VERSION) or "{}")
+    return found
 
 
 def store_durations(root: Path, latest: Durations) -> None:
