@@ -126,16 +126,13 @@ runs:
       working-directory: ${{ inputs.working-directory }}
       env:
         PLANS: ${{ inputs.paths }}
-        FOLDER: ${{ inputs.working-directory }}
       run: |
         read -rd '' -a plans <<<"$PLANS" || true
         sarif="$RUNNER_TEMP/planc-sarif"
         mkdir -p "$sarif"
         echo "sarif=$sarif" >>"$GITHUB_OUTPUT"
         planc check "${plans[@]}" --output-format sarif >"$sarif/check.sarif" || true
-        # Findings name files as the repository does.
-        if [ "$FOLDER" != . ]; then sed -i.bak "s#\"uri\": \"#&${FOLDER%/}/#" "$sarif/check.sarif"; fi
-        planc check "${plans[@]}" --output-format github | sed "s#^::\([a-z]*\) file=#&${FOLDER%/}/#; s# file=\./# file=#"
+        planc check "${plans[@]}" --output-format github
 
     - id: drift
       name: Formatting and generated modules
@@ -144,13 +141,11 @@ runs:
       working-directory: ${{ inputs.working-directory }}
       env:
         PLANS: ${{ inputs.paths }}
-        FOLDER: ${{ inputs.working-directory }}
       run: |
         read -rd '' -a plans <<<"$PLANS" || true
         status=0
         for verb in fmt compile; do
-          planc "$verb" "${plans[@]}" --check --output-format github |
-            sed "s#^::\([a-z]*\) file=#&${FOLDER%/}/#; s# file=\./# file=#" || status=1
+          planc "$verb" "${plans[@]}" --check --output-format github || status=1
         done
         exit "$status"
 
@@ -161,13 +156,11 @@ runs:
       working-directory: ${{ inputs.working-directory }}
       env:
         PLANS: ${{ inputs.paths }}
-        FOLDER: ${{ inputs.working-directory }}
         SARIF: ${{ steps.check.outputs.sarif }}
       run: |
         read -rd '' -a plans <<<"$PLANS" || true
         planc lint "${plans[@]}" --output-format sarif >"$SARIF/lint.sarif" || true
-        if [ "$FOLDER" != . ]; then sed -i.bak "s#\"uri\": \"#&${FOLDER%/}/#" "$SARIF/lint.sarif"; fi
-        planc lint "${plans[@]}" --output-format github | sed "s#^::\([a-z]*\) file=#&${FOLDER%/}/#; s# file=\./# file=#"
+        planc lint "${plans[@]}" --output-format github
 
     - id: diff
       name: Compare the plans
@@ -176,7 +169,6 @@ runs:
       working-directory: ${{ inputs.working-directory }}
       env:
         PLANS: ${{ inputs.paths }}
-        FOLDER: ${{ inputs.working-directory }}
         AGAINST: ${{ inputs.against }}
         FAIL_ON: ${{ inputs.fail-on }}
       run: |
@@ -192,8 +184,7 @@ runs:
         planc diff --against "$against" "${plans[@]}" --output-format markdown ${FAIL_ON:+--fail-on "$FAIL_ON"} \
           >"$comment" || status=$?
         if [ -s "$comment" ]; then
-          planc diff --against "$against" "${plans[@]}" --output-format github ${FAIL_ON:+--fail-on "$FAIL_ON"} |
-            sed "s#^::\([a-z]*\) file=#&${FOLDER%/}/#; s# file=\./# file=#" || true
+          planc diff --against "$against" "${plans[@]}" --output-format github ${FAIL_ON:+--fail-on "$FAIL_ON"} || true
           cat "$comment" >>"$GITHUB_STEP_SUMMARY"
           echo "comment=$comment" >>"$GITHUB_OUTPUT"
         fi

@@ -6,8 +6,10 @@ that name.
 """
 
 import os
+import posixpath
 import re
 from contextlib import suppress
+from itertools import chain
 from pathlib import Path
 lazy import hashlib
 
@@ -28,6 +30,8 @@ _REPORT_MARKERS = (".busy", "trends.sqlite", "run.json", "hunt.md")
 _CACHE_NAMES = ("__pycache__", "node_modules", ".cache", ".gradle", ".npm")
 _CACHE_MARKER = "CACHEDIR.TAG"
 _SCENARIO_FILES = ("summary.json", "events.jsonl", "logs")
+_CLONE_VARIABLES = ("GITHUB_WORKSPACE", "CI_PROJECT_DIR")
+"""They name the sources of a CI job, which may have been unpacked without `.git`."""
 _UNPORTABLE = re.compile(r'["*:<>?\\|\x00-\x1f\ud800-\udfff]')
 """What GitHub's artifacts reject, what a ZIP file takes for a separator, and invalid UTF-8."""
 MAX_NAME_LENGTH = 100
@@ -70,6 +74,18 @@ def repository_of(root: Path) -> Path:
                 is_own = (each / ".git").stat().st_uid == root.stat().st_uid
                 return each if is_own and str(each) != os.path.expanduser("~") else root
     return root
+
+
+def path_in_repository(root: Path, path: str) -> str:
+    """Convert a path that is relative to a project's root into the one that a code host knows."""
+    root = root.resolve()
+    if os.path.isabs(path):
+        return path
+    # A job's container may run as another user than the one who owns the clone.
+    clones = (each for each in (root, *root.parents) if os.path.exists(each / ".git"))
+    named = (Path(os.environ[each]).resolve() for each in _CLONE_VARIABLES if os.environ.get(each))
+    repository = next(chain(clones, filter(root.is_relative_to, named)), root)
+    return posixpath.normpath((root.relative_to(repository) / path).as_posix())
 
 
 def is_report_directory(folder: Path) -> bool:

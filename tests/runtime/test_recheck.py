@@ -8,6 +8,7 @@ import pytest
 from planc_runtime.checkers import HISTORY_CHECKS
 from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.recheck.command import main
+from planc_runtime.results.summary import ScenarioSummary
 
 
 def operation(index: int, f: str, args: tuple[object, ...], at: float, value: object = None):
@@ -42,11 +43,17 @@ def test_a_good_history_passes(tmp_path: Path, capsys: pytest.CaptureFixture[str
 
 
 def test_a_pass_reports_its_power(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """The result stands even if no anomaly could be injected."""
+    """Without any power, a history is valid, but that of a scenario is inconclusive."""
     assert main([record(tmp_path / "h.jsonl", 2)]) == 0
     assert "1 of 1 stale reads would have been detected" in capsys.readouterr().out
-    assert main([str(tmp_path / "h.jsonl"), "--property", "sequential"]) == 0
-    assert "can be ordered, which is inconclusive: " in capsys.readouterr().out
+    arguments = [record(tmp_path / "history.jsonl", 2), "--property", "sequential"]
+    assert main(arguments) == 0
+    printed = capsys.readouterr().out
+    assert printed.startswith("passed: ")
+    assert ("has no power" in printed, "inconclusive" in printed) == (True, False)
+    ScenarioSummary(plan="a", source="a.plan", title="b", test="test_b").write(tmp_path)
+    assert main(arguments) == 1
+    assert capsys.readouterr().out.startswith("inconclusive: ")
 
 
 def test_a_stale_read_is_found_with_its_evidence(

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 _OF_THE_COMPILER = (
     *("analysis.compose", "analysis.protobuf", "cli.init", "execution.remote"),
-    *("hunt", "init", "live", "mutate", "tools.lsp"),
+    *("accept", "hunt", "init", "live", "mutate", "tools.lsp"),
 )
 _OF_THE_RUNTIME = (
     *("backends.docker", "backends.external", "backends.kubernetes", "backends.local"),

@@ -13,7 +13,8 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc_runtime.results.failure_text import failure_text, stories_of
+from planc_runtime.results.failure_text import failure_text
+from planc_runtime.results.reported_stories import stories_of
 from planc_runtime.results.summary import ScenarioSummary
 from support.running import ran
 

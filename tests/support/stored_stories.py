@@ -7,7 +7,8 @@ import re
 import sys
 from pathlib import Path
 
-from planc_runtime.results.failure_text import failure_lines, failures_of
+from planc_runtime.results.failure_text import failure_lines
+from planc_runtime.results.reported_stories import failures_of
 from planc_runtime.results.summary import ScenarioSummary
 
 FOLDER = Path(__file__).parents[1] / "runtime/results/stories"

@@ -35,6 +35,7 @@ _GROUPS = {
     },
     "review plans": {
         "list": "list plans and their scenarios",
+        "accept": "mark the findings of the last run as known bugs",
         "gaps": "show code and catalogue rows that no scenario tests",
         "diff": "classify changes to plans as weaker or stronger",
         "show": "draw clusters, timelines and state machines",

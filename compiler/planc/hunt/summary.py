@@ -175,8 +175,10 @@ def summary_lines(
 
 
 def _described(stats: HuntStats, standing: Standing) -> list[list[str]]:
-    saved = [list(_describe_entry(each, stats)) for each in stats.entries(standing)]
-    return [*saved, *stats.overlaps.entries(standing)]
+    """Return the lines of each entry of a standing, the most harmful first."""
+    saved = [(e.violation.damage, [*_describe_entry(e, stats)]) for e in stats.entries(standing)]
+    races = [(e.damage, e.lines) for e in stats.overlaps.findings if e.standing is standing]
+    return [lines for _, lines in sorted([*saved, *races], key=lambda each: each[0].rank)]
 
 
 def _describe_entry(entry: Finding, stats: HuntStats) -> Iterator[str]:
@@ -372,14 +374,17 @@ def markdown_report(
     lines = ["# Hunt", "", code(command), ""]
     if conclusion := _conclusion(stats):
         lines += [as_text(conclusion), ""]
-    lines += [*stats.opening.markdown_lines(stats.findings), ""]
-    lines += (f"- {as_text(line)}" for line in summary_lines(stats, coverage, bases))
     for standing, heading in _HEADINGS.items():
         if entries := _described(stats, standing):
-            lines += ["", f"## {heading}", ""]
-        for entry in entries:
-            first, *advice = map(as_text, entry)
-            lines += [f"- {first}", *(f"  - {each}" for each in advice)]
+            lines += [f"## {heading}", ""]
+            for entry in entries:
+                first, *advice = map(as_text, entry)
+                lines += [f"- {first}", *(f"  - {each}" for each in advice)]
+            lines.append("")
+    if any(map(stats.count, Standing)):
+        lines += ["## What was tried", ""]
+    lines += [*stats.opening.markdown_lines(stats.findings), ""]
+    lines += (f"- {as_text(line)}" for line in summary_lines(stats, coverage, bases))
     if checks := dict.fromkeys((*_skipped_checks(bases), *_skipped_at_points(stats))):
         lines += ["", "## Skipped checks", ""]
         lines += (f"- {code(plain(text))} ({as_text(why)})" for text, why in checks)

@@ -38,6 +38,7 @@ def witness_of(operation: Operation, affected: Iterable[Operation] = ()) -> Witn
         answered=operation.completed,
         outcome=outcome_text(operation) + result,
         affected=[each.invoked for each in islice(affected, _AFFECTED)],
+        index=operation.index,
     )
 
 

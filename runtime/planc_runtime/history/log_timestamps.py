@@ -1,13 +1,16 @@
 """Timestamps of node log lines, reconstructed from the log sizes that the engine recorded.
 
 The engine records each log's size at every poll in `arrivals.jsonl`. A line's time is the first
-poll at which it was complete. Logs from other sources have no such records.
+poll at which it was complete. The simulator records each write instead, in `lines.jsonl`. Logs from
+other sources have no such records.
 """
 
 import bisect
 import json
 from dataclasses import dataclass, field
 from pathlib import Path
+
+LINE_TIMES, POLLED_TIMES = "lines.jsonl", "arrivals.jsonl"
 
 
 @dataclass(slots=True)
@@ -21,6 +24,15 @@ class LogSizes:
         """Return when the log was first seen to reach an offset, or None if it never was."""
         index = bisect.bisect_left(self.sizes, offset)
         return self.times[index] if index < len(self.times) else None
+
+
+def has_exact_times(folder: Path) -> bool:
+    return (folder / LINE_TIMES).exists()
+
+
+def read_log_times(folder: Path) -> dict[str, LogSizes]:
+    """Return the most exact sizes that a scenario's folder has."""
+    return read_arrivals(folder / (LINE_TIMES if has_exact_times(folder) else POLLED_TIMES))
 
 
 def read_arrivals(path: Path) -> dict[str, LogSizes]:

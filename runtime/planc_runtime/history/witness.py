@@ -9,6 +9,8 @@ class Answer:
     text: str
     """The read with its result, its time and its node."""
     at: float
+    index: int | None = None
+    """Its index in the history, if it is an operation."""
 
 
 class Holding(StrEnum):
@@ -69,6 +71,10 @@ class Witness:
     """The number of all lost operations."""
     is_never_read_back: bool = False
     """Whether no read of any key returned what was written, which casts doubt on the client."""
+    index: int | None = None
+    """The index of the operation in the history, because several can be sent at one time."""
+    read_index: int | None = None
+    """The same for the first wrong answer."""
 
     @property
     def right_at(self) -> float:

@@ -352,8 +352,11 @@ def _check(
         verdict = unless_keys_dropped(verdict, history)
     rng = Random(f"power/{wanted}")
     measured = with_power(wanted, verdict, history, options=given, rng=rng, budget=budget)
-    # The power is reported beside the result, but does not change it as it does in a run.
-    verdict = replace(measured, result=verdict.result)
+    if measured.result is not verdict.result and _summary_beside(path) is None:
+        # No scenario rests on this history, so the question is only whether it is valid.
+        text = f"{verdict.measured}; the history has no power, because no anomaly would have shown"
+        measured = replace(verdict, measured=text, data=measured.data)
+    verdict = measured
     requested = options.property or ()
     single_property = EVERY not in requested and (
         len(requested) == 1 or (not requested and wanted == "linearizable")

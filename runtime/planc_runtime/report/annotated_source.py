@@ -11,11 +11,14 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.manifest import line_number
 from planc_runtime.results.part_verdicts import part_results
-from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 
 SOURCE_FILE = "source.plan"
-NOT_REACHED = "not reached"
-WORST_FIRST = ("failed", "inconclusive", "xfailed", NOT_REACHED, "passed")
+NOT_REACHED, NOT_TESTED = "not reached", "not tested"
+WORST_FIRST = ("failed", "inconclusive", "xfailed", NOT_REACHED, NOT_TESTED, "passed")
+_WRITES, _TESTED = "writes", "tested"
+"""The key under which an `explore together` has "tested", or else a reason, for each write."""
+_CALL = re.compile(r"\bcall (\w+\.\w+)\(")
 _CLEAN_UP_STATES = {"done": "passed", "failed": "failed", "left out": NOT_REACHED}
 _TRIGGERED_STATEMENT = re.compile(r"\s*(at|after|every)\b")
 """A statement that may never be triggered although its block ran to the end."""
@@ -61,7 +64,11 @@ def states(
     "first.plan:27". A statement in a branch has none if no event shows that it was executed.
     """
     found: dict[str, str] = {}
-    seen = {*reached, *(each.line for each in summary.clean_up if each.outcome != "left out")}
+    seen = {
+        *reached,
+        *summary.came_due,
+        *(each.line for each in summary.clean_up if each.outcome != "left out"),
+    }
     missed = {each.line for each in summary.not_reached}
     last = max((line_number(line) for line in seen), default=0)
     conditional: set[str] = set()
@@ -74,6 +81,7 @@ def states(
             continue
         done = done or _passed_by(line, statement.text, last, summary)
         found[line] = "passed" if done and line not in missed else NOT_REACHED
+    found |= dict.fromkeys(untested_calls(summary, source), NOT_TESTED)
     for omitted in summary.not_executed:
         found[omitted.line] = "inconclusive"
     for fault in summary.faults:
@@ -86,12 +94,35 @@ def states(
             min(previous, outcome, key=WORST_FIRST.index) if (previous != NOT_REACHED) else outcome
         )
     found.update({line: NOT_REACHED for line in missed if not _has_failure(summary, line)})
+    found |= {block.line: result_of(block, summary, source) for block in _explorations(summary)}
     for part in part_results(summary):
         if part.has_run:
             found[part.summary.line] = (
                 part.verdict if part.verdict in WORST_FIRST else "inconclusive"
             )
     return worst([found, *({e.line: _CLEAN_UP_STATES[e.outcome]} for e in summary.clean_up)])
+
+
+def result_of(result: ExpectationSummary, summary: ScenarioSummary, source: Sequence[str]) -> str:
+    """Return the result to show. That of an `explore together` includes those of its lines."""
+    lines = _block_of(result.line, source) if _WRITES in result.data else ()
+    inner = (each.result.value for each in summary.expectations if each.line in lines)
+    return min((result.result.value, *inner), key=WORST_FIRST.index)
+
+
+def untested_calls(summary: ScenarioSummary, source: Sequence[str]) -> dict[str, str]:
+    """Return why a call of an `explore together` was not tested, by its location."""
+    reasons = {}
+    for block in _explorations(summary):
+        lines, writes = _block_of(block.line, source), block.data[_WRITES]
+        for statement in (each for each in summary.statements if each.line in lines):
+            if (call := _CALL.search(statement.text)) and writes.get(call[1], _TESTED) != _TESTED:
+                reasons[statement.line] = writes[call[1]]
+    return reasons
+
+
+def _explorations(summary: ScenarioSummary) -> list[ExpectationSummary]:
+    return [each for each in summary.expectations if _WRITES in each.data]
 
 
 def _block_of(line: str, source: Sequence[str]) -> set[str]:

@@ -15,8 +15,8 @@ from planc_runtime.history.witness import Witness
 from planc_runtime.report.cycle_diagram import named
 from planc_runtime.results import fault_selection
 from planc_runtime.results.account_rows import losses_without_fault, replica_rows, without_fault
-from planc_runtime.results.failure_text import stories_of
 from planc_runtime.results.fault_summary import FaultSummary
+from planc_runtime.results.reported_stories import stories_of
 from planc_runtime.results.story import Story, StoryFault
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_vocabulary.phrases import plural
@@ -40,6 +40,8 @@ class Step:
     start: float | None = None
     note: str = ""
     end: float | None = None
+    operation: int | None = None
+    """The index of its operation in the history."""
 
     @property
     def time(self) -> str:
@@ -76,10 +78,15 @@ def first_conflict(summary: ScenarioSummary) -> Conflict | None:
 def _account(story: Story, witness: Witness) -> list[Step]:
     outcome = ", on ".join(filter(None, (witness.outcome, witness.node)))
     role = Role.ACKNOWLEDGED if witness.is_loss else Role.NEUTRAL
-    first = Step(role, "A client sent this", [witness.call], witness.sent, outcome)
+    first = Step(
+        role, "A client sent this", [witness.call], witness.sent, outcome, operation=witness.index
+    )
     if right := witness.last_right:
         note = f"{witness.call} at {witness.sent:.3f} s: {outcome}"
-        first = Step(Role.ACKNOWLEDGED, "The last right answer", [right.text], right.at, note)
+        heading = "The last right answer"
+        first = Step(
+            Role.ACKNOWLEDGED, heading, [right.text], right.at, note, operation=right.index
+        )
     began = right.at if right else witness.sent
     unharmed = losses_without_fault(story)
     steps = _among_faults(first, began, story.faults, story.other_faults, [unharmed, *story.notes])
@@ -90,7 +97,8 @@ def _account(story: Story, witness: Witness) -> list[Step]:
     replicas = ": ".join(text for _, text in replica_rows(witness))
     if witness.read_at is None:
         return [*steps, Step(Role.VIOLATION, "planc found this", found, note=replicas)]
-    last = Step(Role.VIOLATION, "The first wrong answer", found, witness.read_at, replicas)
+    heading, index = "The first wrong answer", witness.read_index
+    last = Step(Role.VIOLATION, heading, found, witness.read_at, replicas, operation=index)
     return [*steps, last]
 
 

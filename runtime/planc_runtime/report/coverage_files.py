@@ -58,7 +58,8 @@ def write_coverage(run: RunReport, coverage: RunCoverage) -> None:
             write_atomically(plan.folder / COBERTURA, coverage_formats.cobertura(measured))
         # A page for every file of the project and every plan would mostly repeat the run's pages.
         paths = [path for path, file in measured.files.items() if file.hit]
-        _write_pages(pages, plan.title, measured, paths, coverage.scenarios[plan.key])
+        root = "../" * len(pages.relative_to(run.folder).parts)
+        _write_pages(pages, plan.title, root, measured, paths, coverage.scenarios[plan.key])
         others = {
             path: FileCoverage(lines=file.lines)
             for path, file in total.files.items()
@@ -76,14 +77,14 @@ def write_coverage(run: RunReport, coverage: RunCoverage) -> None:
         for name, files in of_plan.items()
     }
     merged = run.folder / RUN_COVERAGE
-    _write_pages(merged, "all plans", total, list(total.files), scenarios)
+    _write_pages(merged, "all plans", "../", total, list(total.files), scenarios)
     write_atomically(merged / COBERTURA, coverage_formats.cobertura(total))
     write_atomically(merged / LCOV, coverage_formats.lcov(total))
     write_atomically(merged / SONAR, coverage_formats.sonar(total))
 
 
 def _write_pages(
-    folder: Path, title: str, coverage: Coverage, paths: list[str], scenarios: Scenarios
+    folder: Path, title: str, root: str, coverage: Coverage, paths: list[str], scenarios: Scenarios
 ) -> None:
     remove_listed(folder)
     pages, faults = {path: _page_name(path) for path in paths}, coverage.only_with_faults or {}
@@ -103,10 +104,12 @@ def _write_pages(
         source = bytes_or_empty(coverage.root / path)
         is_current = blob_hash(source) == coverage.files[path].blob
         lines = _lines(path, source, coverage, scenarios) if is_current else iter(())
-        text = html.render_coverage_file(title, rows[path], list(lines), is_current=is_current)
+        text = html.render_coverage_file(
+            title, root, rows[path], list(lines), is_current=is_current
+        )
         write_atomically(folder / page, text)
     write_atomically(
-        folder / "index.html", html.render_coverage_index(title, coverage, [*rows.values()])
+        folder / "index.html", html.render_coverage_index(title, root, coverage, [*rows.values()])
     )
 
 

@@ -25,6 +25,7 @@ from planc_host.text_sanitizer import name_controls
 from planc_runtime.report import inline_assets
 from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.fault_coverage import fault_coverage
+from planc_runtime.report.finding_list import list_findings
 from planc_runtime.report.model import WORST_FIRST, RunReport
 from planc_runtime.report.plain_text import in_short, more_details, seconds, totals
 from planc_runtime.report.severity_counts import DEFAULT_SEVERITY, by_severity
@@ -34,10 +35,12 @@ from planc_runtime.report.trend_charts import curves
 from planc_runtime.report.trend_store import Trend, store_error
 from planc_runtime.report.view_models import Link, PlanView, view
 from planc_runtime.results.coverage_totals import Coverage
+from planc_runtime.results.failure_text import reported_rows
 from planc_runtime.results.manifest import RUN_COVERAGE
 from planc_runtime.results.quality_gate_results import GateResults
 from planc_vocabulary.phrases import plural
 lazy from planc_runtime.report.coverage_table import CoverageTable
+lazy from planc_runtime.results.findings import list_heading
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
 
@@ -68,12 +71,16 @@ def render_index(
     }
     found = [*each.hits for v in groups[0] for each in v.scenarios]
     over_all = fault_coverage(found, [each.summary for each in run.scenarios])
+    listed = list_findings(run.current)
+    worst = of.get(listed[0].plan.key) if listed else None
     return _page(
         "index",
         run=run,
+        listed=listed,
+        leading=worst if worst and worst.lead and worst.lead.conflict else None,
         current=groups[0],
         earlier=groups[1],
-        causes=_causes(run, groups[0]),
+        causes=_causes(run, groups[0], has_list=bool(listed[1:])),
         tiles=tiles,
         severities=by_severity(run),
         sparks=sparks,
@@ -92,6 +99,7 @@ def render_trends(
         (plan, trends[plan.key].conditions, curves(plan.key, trends[plan.key]))
         for plan in run.plans
     ]
+    without_chart = [plan for plan, _, found in drawn if not found]
     drawn = [each for each in drawn if each[2]]
     drawn.sort(key=lambda each: (each[0] not in run.current, each[2][0].goes != "worse"))
     return _page(
@@ -99,6 +107,8 @@ def render_trends(
         run=run,
         plans=drawn,
         has_medians=any(curve.before is not None for *_, found in drawn for curve in found),
+        has_power=any(curve.is_power for *_, found in drawn for curve in found),
+        without_chart=without_chart,
         error=store_error(trends),
         gates=_gates_line(gates, ""),
     )
@@ -109,14 +119,17 @@ def render_controls(matrix: Mapping[str, Any]) -> str:
     return _page("controls", matrix=matrix)
 
 
-def render_coverage_index(title: str, coverage: Coverage, rows: Sequence[object]) -> str:
-    return _page("coverage_index", title=title, coverage=coverage, rows=rows)
+def render_coverage_index(title: str, root: str, coverage: Coverage, rows: Sequence[object]) -> str:
+    """`root` is the relative path to the report directory."""
+    return _page("coverage_index", title=title, root=root, coverage=coverage, rows=rows)
 
 
 def render_coverage_file(
-    title: str, row: object, lines: Sequence[object], *, is_current: bool
+    title: str, root: str, row: object, lines: Sequence[object], *, is_current: bool
 ) -> str:
-    return _page("coverage_file", title=title, row=row, lines=lines, is_current=is_current)
+    return _page(
+        "coverage_file", title=title, root=root, row=row, lines=lines, is_current=is_current
+    )
 
 
 def _page(template: str, /, **values: object) -> str:
@@ -125,16 +138,18 @@ def _page(template: str, /, **values: object) -> str:
     return name_controls(page, "&lt;{}&gt;")
 
 
-def _causes(run: RunReport, views: Sequence[PlanView]) -> list[tuple[FailureGroup, list[Link]]]:
+def _causes(
+    run: RunReport, views: Sequence[PlanView], *, has_list: bool
+) -> list[tuple[FailureGroup, list[Link]]]:
     """Return the failure groups with links, or nothing if the plan's own list already shows the
-    same.
+    same. `has_list` says that the page begins with the list of findings.
     """
     places = {
         report.folder: Link(shown.summary.title, f"{view.href}#{shown.anchor}")
         for view in views
         for report, shown in zip(view.plan.scenarios, view.scenarios, strict=True)
     }
-    found = group_failures(run.scenarios)
+    found = group_failures(each for each in run.scenarios if not (has_list and each.findings))
     if all(len(each.scenarios) == 1 for each in found) and len(views) == 1:
         return []
     return [(each, [places[one.folder] for one in each.scenarios]) for each in found]
@@ -193,6 +208,9 @@ def _environment() -> Environment:
     environment.filters["plain"] = lambda text: " ".join(text.split())
     environment.filters["ticked"] = ticked
     environment.filters["in_short"] = in_short
+    environment.filters["story_rows"] = reported_rows
+    # The function is not named here, so that a run without findings does not load it.
+    environment.filters["list_heading"] = lambda count: list_heading(count)
     environment.filters["behind"] = more_details
     environment.filters["rate"] = lambda value: "–" if value is None else f"{value:,.1f}/s"
     environment.filters["plural"] = plural

@@ -5,6 +5,9 @@ its name ("test_x.line"), and are repeated in its system-out, which build server
 `inconclusive` is a failure of its own type, because it must never let a build pass.
 A known bug is a skip of the type `xfailed`. A scenario with titled parts has a case for each part,
 and one of its own only for a result that no part has, so that each failure is counted once.
+
+Where one case would hide a new finding behind an old one, each finding also has a case in a second
+suite. The case of its scenario stays, so that its history on the build server has no gap.
 """
 
 from collections import Counter
@@ -21,13 +24,15 @@ from planc_runtime.history.verdict import Concern
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, idle_faults, in_short
 from planc_runtime.results.detection_power import power_of
-from planc_runtime.results.failure_text import stories_of
+from planc_runtime.results.failure_text import finding_text
 from planc_runtime.results.junit_xml_serializer import junit_document, suite_element
 from planc_runtime.results.manifest import DID_NOT_RUN, GATES_JUNIT
 from planc_runtime.results.part_verdicts import has_result_of_its_own, part_results
 from planc_runtime.results.quality_gate_results import Gate, GateResults, GateVerdict
+from planc_runtime.results.reported_stories import stories_of
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 lazy from planc_runtime.results.account_rows import faults_in_brief
+lazy from planc_runtime.results.findings import Finding
 
 
 def render(plan: PlanReport) -> str:
@@ -42,7 +47,36 @@ def render(plan: PlanReport) -> str:
             skipped.set("type", summary.skip or summary.verdict.value)
         if summary.verdict is ScenarioVerdict.PASSED:
             case[:0] = map(_flaky_mark, summary.earlier_attempts)
-    return junit_document([element])
+    suites = [element]
+    if findings := list(_finding_cases(plan)):
+        title = f"{plan.title}: findings"
+        suites.append(suite_element(TestSuite(title, findings, package=plan.key)))
+    return junit_document(suites)
+
+
+def _finding_cases(plan: PlanReport) -> Iterator[TestCase]:
+    """A race always has a case, so that its name remains when the others are fixed."""
+    for name, scenario in zip(_names(plan.scenarios), plan.scenarios, strict=True):
+        in_part = Counter(each.reported.rounds[0].part for each in scenario.findings)
+        for each in scenario.findings:
+            if each.is_race or in_part[each.reported.rounds[0].part] > 1:
+                yield _finding_case(plan, scenario.summary, each, f"{name} / finding {each.id}")
+
+
+def _finding_case(
+    plan: PlanReport, summary: ScenarioSummary, finding: Finding, name: str
+) -> TestCase:
+    case = TestCase(
+        name,
+        classname=f"{_class_name(plan)}.findings",
+        file=plan.path_in_repository,
+        line=_line_number(finding.line, plan),
+        stdout=f"report: {finding.link(plan.key)}",
+    )
+    replay = sanitize(f"replay: {finding.reported.story.replay or summary.replay}")
+    message = sanitize(f"{finding.damage}: {finding.headline}")
+    case.add_failure_info(message, f"{finding_text(finding)}\n\n{replay}", "finding")
+    return case
 
 
 def _flaky_mark(failure: str) -> Element:
@@ -121,7 +155,7 @@ def _case(plan: PlanReport, summary: ScenarioSummary, name: str) -> TestCase:
     case = TestCase(
         name,
         classname=_class_name(plan),
-        file=plan.source,
+        file=plan.path_in_repository,
         line=_line_number(summary.line, plan),
         # Build servers add up the times of all cases.
         elapsed_sec=summary.wall - sum(each.wall for each in summary.parts),
@@ -159,7 +193,10 @@ def _not_reached(plan: PlanReport, taken: set[str]) -> Iterator[TestCase]:
         name = next(name for name in chain([row.title], others) if name not in taken)
         taken.add(name)
         case = TestCase(
-            name, classname=_class_name(plan), file=plan.source, line=_line_number(row.line, plan)
+            name,
+            classname=_class_name(plan),
+            file=plan.path_in_repository,
+            line=_line_number(row.line, plan),
         )
         case.add_skipped_info(f"{DID_NOT_RUN}: {row.because}")
         yield case

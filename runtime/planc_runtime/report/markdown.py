@@ -13,6 +13,7 @@ from html import escape as as_markup
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.report.case_comparison_tables import Line, Table, tables
 from planc_runtime.report.failure_groups import FailureGroup, group_failures
+from planc_runtime.report.finding_list import list_findings
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.report.plain_text import describe, idle_faults, in_short, seconds, totals
 from planc_runtime.report.severity_counts import DEFAULT_SEVERITY, by_severity
@@ -21,6 +22,7 @@ from planc_runtime.results.quality_gate_results import GateResults
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.phrases import shorten
 lazy from planc_runtime.report.coverage_table import CoverageTable
+lazy from planc_runtime.results.findings import list_heading
 
 MAX_LENGTH = 56_000
 """The maximum number of characters, which leaves room for the gates above."""
@@ -39,10 +41,13 @@ SIGN = {
 }
 LEFT_OUT = 20
 """The maximum number of listed scenarios that did not run."""
+FINDINGS = 50
+"""The maximum number of listed findings."""
 LINES = 60
 """The maximum number of detail lines per scenario."""
 MAX_WIDTH = 400
 """The maximum number of characters per detail line."""
+_TITLE = 100
 SPECIAL = re.compile(r"([\\`*_{}\[\]<>()#+\-.!|~&])")
 MENTION = re.compile(r"([@#])(?=\w)")
 """The characters that would mention a user or reference an issue."""
@@ -74,10 +79,23 @@ DETAIL_LEVELS = (
 def render(
     run: RunReport, gates: GateResults | None = None, code: CoverageTable | None = None
 ) -> str:
-    """Render summary.md: the totals, any gates and code coverage, and the verdicts."""
-    above = [_gates(gates) if gates else "", render_coverage(code) if code else ""]
-    parts = [f"## planc: {totals(run)}", *above, _body(run, len(above[1]))]
+    """Render summary.md: the totals, any findings, gates and code coverage, and the verdicts."""
+    findings, coverage = "\n".join(_findings(run)), render_coverage(code) if code else ""
+    above = [findings, _gates(gates) if gates else "", coverage]
+    parts = [f"## planc: {totals(run)}", *above, _body(run, len(findings) + len(coverage))]
     return "\n\n".join(filter(None, (part.rstrip() for part in parts))) + "\n"
+
+
+def _findings(run: RunReport) -> Iterator[str]:
+    """A relative link leads nowhere in a comment, so an entry has only the id."""
+    if (listed := list_findings(run.current))[1:]:
+        yield from (f"### {list_heading(len(listed))}", "")
+        for number, each in enumerate(listed[:FINDINGS], 1):
+            finding, place = each.finding, shorten(each.place, _TITLE)
+            text = escape(f"{finding.headline} ({finding.line} in {place})")
+            yield f"{number}. **{finding.damage}** {code(finding.id)} {text}"
+        if listed[FINDINGS:]:
+            yield from ("", f"and {len(listed) - FINDINGS:,} more: see index\\.html")
 
 
 def _gates(results: GateResults) -> str:

@@ -1,15 +1,18 @@
 """Data classes that hold the results of a run, its plans and their scenarios for the reports."""
 
+import os
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
+from planc_host.output_folders import path_in_repository
 from planc_runtime.results.manifest import OmittedScenario, PhaseSummary, RunManifest
 from planc_runtime.results.progress_messages import OK_VERDICTS
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.severities import SEVERITIES
+lazy from planc_runtime.results.findings import Finding, findings_of
 
 WORST_FIRST = (
     ScenarioVerdict.FAILED,
@@ -39,6 +42,10 @@ class ScenarioReport:
     def is_success(self) -> bool:
         return self.summary.verdict in GREEN
 
+    @cached_property
+    def findings(self) -> list[Finding]:
+        return [] if self.is_success else findings_of(self.summary)
+
 
 @dataclass(frozen=True)
 class PlanReport:
@@ -56,6 +63,13 @@ class PlanReport:
     @property
     def source(self) -> str:
         return self._first.source
+
+    @cached_property
+    def path_in_repository(self) -> str:
+        """The path by which a build server links to the plan, if its project is on this host."""
+        roots = (*self.folder.absolute().parents, Path.cwd())
+        root = next((each for each in roots if os.path.isfile(each / self.source)), None)
+        return self.source if root is None else path_in_repository(root, self.source)
 
     @property
     def owner(self) -> str:

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from planc_host.text_sanitizer import strip_escapes
-from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
+from planc_runtime.history.log_timestamps import LogSizes, read_log_times
 from planc_runtime.results.summary import NodeSummary
 from planc_vocabulary.phrases import shorten
 
@@ -38,7 +38,7 @@ def read_logs(
 
     The excerpt of a long log includes the time `around`, at the cost of some of its end.
     """
-    arrivals = read_arrivals(folder / "arrivals.jsonl")
+    arrivals = read_log_times(folder)
     found = []
     for node in nodes:
         path = folder / node.log

@@ -8,13 +8,15 @@ operations, so they do not depend on the sample.
 
 import math
 from array import array
-from collections.abc import Collection, Sequence
+from bisect import bisect_left
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, KIND
 from planc_runtime.interfaces.exact_json import json_text
+from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.report.jsonl_reader import read_records
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.phrases import shorten
@@ -32,6 +34,8 @@ MAX_LENGTH = 200
 OUTCOMES = ("ok", "fail", "unknown")
 MICRO = 1_000_000
 NEVER = -1
+_SAME_MOMENT = 500
+"""The microseconds by which the sample of an error may precede the end of its operation."""
 
 
 @dataclass(slots=True)
@@ -54,7 +58,8 @@ class Columns:
     """Operations as columns, with times in microseconds."""
 
     index: array[int] = field(default_factory=lambda: array("q"))
-    due: array[int] = field(default_factory=lambda: array("q"))
+    sent: array[int] = field(default_factory=lambda: array("q"))
+    """An operation's one place on the timeline, which is also its time in every text."""
     lag: array[int] = field(default_factory=lambda: array("q"))
     """The time from the intended start until the request was sent."""
     took: array[int] = field(default_factory=lambda: array("q"))
@@ -72,13 +77,13 @@ class Columns:
     words: StringTable = field(default_factory=StringTable)
 
     def __len__(self) -> int:
-        return len(self.due)
+        return len(self.sent)
 
 
 NAMES = (
-    "index", "due", "lag", "took", "outcome", "process", "node", "call", "answer", "workload",
+    "index", "sent", "lag", "took", "outcome", "process", "node", "call", "answer", "workload",
 )  # fmt: skip
-SORTED = ("index", "due")
+SORTED = ("index", "sent")
 """The columns that are delta-encoded. They grow slowly, and small numbers compress well."""
 
 
@@ -92,8 +97,9 @@ def read_columns(path: Path) -> Columns:
         took = NEVER if completed is None else round((float(completed) - due) * MICRO)
         outcome = row.get("outcome")
         columns.index.append(int(row.get("index", len(columns))))
-        columns.due.append(round(due * MICRO))
-        columns.lag.append(max(0, round((float(row.get("invoked", due)) - due) * MICRO)))
+        sent = float(row.get("invoked", due))
+        columns.sent.append(round(sent * MICRO))
+        columns.lag.append(max(0, round((sent - due) * MICRO)))
         columns.took.append(took)
         columns.outcome.append(OUTCOMES.index(outcome) if outcome in OUTCOMES else 2)
         columns.process.append(int(row.get("process", 0)))
@@ -141,10 +147,10 @@ def _shown(value: Any) -> str:
 
 
 def chosen(columns: Columns, evidence: Collection[int], limit: int) -> Sequence[int]:
-    """Return the positions of the operations to show, in order of intended start."""
+    """Return the positions of the operations to show, in the order of sending."""
     # Pairs as the keys of one sort would take twice the memory of all columns.
     order = sorted(range(len(columns)), key=columns.index.__getitem__)
-    order.sort(key=columns.due.__getitem__)
+    order.sort(key=columns.sent.__getitem__)
     if len(order) <= limit:
         return order
     requests: dict[int, list[int]] = {}
@@ -198,12 +204,38 @@ def encoded(columns: Columns, evidence: Collection[int], limit: int = LIMIT) -> 
     return {**found, "words": words.texts}
 
 
+def error_samples(columns: Columns, errors: Iterable[Exchange]) -> list[dict[str, Any]]:
+    """Return the stored responses, each with the operation that got it, if only one can have."""
+    texts = columns.words.texts
+    failed = (i for i in range(len(columns)) if columns.outcome[i] and columns.took[i] != NEVER)
+    ended = sorted((columns.sent[i] - columns.lag[i] + columns.took[i], i) for i in failed)
+    samples = []
+    for error in errors:
+        if error.first is None:
+            continue
+        moment = round(error.first * MICRO)
+        # Each of the three columns is rounded.
+        start, stop = (bisect_left(ended, (moment + each,)) for each in (-3, _SAME_MOMENT))
+        candidates = [i for _, i in ended[start:stop] if texts[columns.node[i]] == error.node]
+        if len(candidates) == 1:
+            [i] = candidates
+            samples.append(
+                {
+                    "index": columns.index[i],
+                    "name": texts[columns.call[i]].partition("(")[0],
+                    "error": texts[columns.answer[i]],
+                    "response": error.response,
+                }
+            )
+    return samples
+
+
 def _differences(values: Sequence[int]) -> list[int]:
     return [b - a for a, b in zip([0, *values], values, strict=False)]
 
 
 def bands(columns: Columns, length: float) -> dict[str, Any]:
-    """Count the operations in bins of their intended start, without requests and stream events.
+    """Count the operations by the time of sending, without requests and stream events.
 
     `p50` and `p99` are the latencies of ok operations in microseconds, or None for a slice without
     any. They use their own slices, `slice` seconds wide, which hold enough operations for a
@@ -217,7 +249,7 @@ def bands(columns: Columns, length: float) -> dict[str, Any]:
     for i in range(len(columns)):
         if columns.kind and columns.kind[i] not in counted:
             continue
-        place = min(BINS - 1, max(0, int(columns.due[i] / MICRO / width)))
+        place = min(BINS - 1, max(0, int(columns.sent[i] / MICRO / width)))
         counts[columns.outcome[i]][place] += 1
         if columns.took[i] != NEVER and columns.outcome[i] == 0:
             took[place * slices // BINS].append(columns.took[i])

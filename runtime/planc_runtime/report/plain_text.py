@@ -4,8 +4,9 @@ import re
 
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.report.model import WORST_FIRST, RunReport
-from planc_runtime.results.failure_text import failure_text, failures_of, states_failure
+from planc_runtime.results.failure_text import failure_text, states_failure
 from planc_runtime.results.manifest import DID_NOT_RUN, omission_totals
+from planc_runtime.results.reported_stories import stories_of
 from planc_runtime.results.summary import (
     ExpectationSummary,
     ScenarioSummary,
@@ -14,6 +15,7 @@ from planc_runtime.results.summary import (
 )
 from planc_vocabulary.phrases import shorten
 from planc_vocabulary.result_kinds import ResultKind
+lazy from planc_runtime.results.findings import findings_of
 
 SENTENCE = 300
 """The maximum length of a one-sentence reason."""
@@ -36,11 +38,14 @@ def describe(summary: ScenarioSummary) -> str:
 def in_short(summary: ScenarioSummary) -> str:
     """Return the first sentence of a scenario's cause, without logs and stack traces.
 
-    The cause of a failure is its first failed check, even if a later step has ended the run.
+    The cause of a failure is its worst finding, even if a later step has ended the run.
     """
     first, _ = _split_reason(summary)
     if summary.verdict is ScenarioVerdict.FAILED:
-        for cause in failures_of(summary)[:1]:
+        if others := findings_of(summary)[1:]:
+            first, _ = _split(_quoted(stories_of(summary)[0].worst))
+            return f"{shorten(first, SENTENCE)} (and {len(others)} more)"
+        for cause, *_ in (each.rounds for each in stories_of(summary)[:1]):
             if not states_failure(summary.because, cause):
                 first, _ = _split(_quoted(cause))
     return shorten(first, SENTENCE)

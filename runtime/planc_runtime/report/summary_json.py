@@ -6,11 +6,18 @@ from pathlib import Path
 from pydantic import Field
 
 from planc_runtime.report.case_comparison_tables import Table, tables
+from planc_runtime.report.finding_list import ListedFinding, list_findings
 from planc_runtime.report.model import PlanReport, RunReport
 from planc_runtime.results.json_record import write_record
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.quality_gate_results import GateResults
-from planc_runtime.results.run_summary import PlanEntry, PlanSummary, RunSummary, ScenarioEntry
+from planc_runtime.results.run_summary import (
+    FindingEntry,
+    PlanEntry,
+    PlanSummary,
+    RunSummary,
+    ScenarioEntry,
+)
 from planc_runtime.results.trends import MeasureTrend
 
 
@@ -42,6 +49,7 @@ def run_summary(
         because=run.never_began,
         counts={verdict.value: number for verdict, number in sorted(run.counts.items())},
         unavailable=sum(each.summary.is_unavailable for each in run.scenarios),
+        findings=[_finding_entry(run, each) for each in list_findings(run.current)],
         plans=[_plan_entry(run, plan) for plan in run.current],
         did_not_run=list(run.did_not_run),
         phases=list(run.phases),
@@ -56,6 +64,17 @@ def write_run_summary(path: Path, summary: RunSummary, gates: GateResults | None
         write_record(path, summary, exclude=set(GateResults.model_fields))
     else:
         write_record(path, summary.model_copy(update=dict(gates)))
+
+
+def _finding_entry(run: RunReport, listed: ListedFinding) -> FindingEntry:
+    return FindingEntry(
+        id=listed.finding.id,
+        damage=listed.finding.damage.value,
+        headline=listed.finding.headline,
+        line=listed.finding.line,
+        link=listed.link,
+        scenarios=[each.folder.relative_to(run.folder).as_posix() for each in listed.scenarios],
+    )
 
 
 def _plan_entry(run: RunReport, plan: PlanReport) -> PlanEntry:

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from planc_runtime.history.log_timestamps import has_exact_times
 from planc_runtime.report import inline_assets
 from planc_runtime.report.flow_summary import flow_rows
 from planc_runtime.report.model import PlanReport, ScenarioReport
@@ -20,10 +21,12 @@ from planc_runtime.report.operation_columns import (
     bands,
     count_rows,
     encoded,
+    error_samples,
     read_columns,
 )
+from planc_runtime.results.reported_stories import stories_of
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
-from planc_runtime.results.times_of_interest import failed_at, focus_of
+from planc_runtime.results.times_of_interest import failed_at, focus_of, shown_at
 from planc_vocabulary.result_kinds import OFFENDERS
 lazy from planc_runtime.report.node_messages import read_messages
 
@@ -78,10 +81,31 @@ def timeline_data(
     logs = read_logs(scenario.folder, summary.logs, shares.logs, failure)
     data = _data(summary, scenario_events, columns, limit, logs)
     data["failed_at"] = failure
+    data["has_exact_log_times"] = has_exact_times(scenario.folder)
+    data["moments"] += _moments_of_findings(scenario, length)
     if (scenario.folder / MESSAGES).is_file():
         focus, share = focus_of(summary, length), 1 / len(shares.drawn)
         data["messages"] = read_messages(scenario.folder / MESSAGES, focus, share)
     return inline_assets.packed(data)
+
+
+def _moments_of_findings(scenario: ScenarioReport, length: float) -> Iterator[dict[str, Any]]:
+    for finding in scenario.findings:
+        if (at := shown_at(finding.reported, length)) is not None:
+            witness = finding.reported.story.witness
+            indices = (
+                {witness.sent: witness.index, witness.read_at: witness.read_index}
+                if witness
+                else {}
+            )
+            yield {
+                "at": at,
+                "kind": "finding",
+                "text": finding.headline,
+                "line": finding.line,
+                "finding": finding.id,
+                "operation": indices.get(at),
+            }
 
 
 def _data(
@@ -116,6 +140,7 @@ def _data(
             for m in scenario_events.moments
         ],
         "operations": encoded(columns, marks, limit),
+        "samples": error_samples(columns, summary.errors),
         "bands": bands(columns, scenario_events.length),
         "flows": flow_rows(columns),
         "marks": sorted(marks.items()),
@@ -142,7 +167,22 @@ def _marks(summary: ScenarioSummary) -> tuple[dict[int, list[str]], set[int]]:
             reasons.setdefault(index, []).append(f"{role} ({result.line}: {result.text})")
             if is_culprit:
                 culprits.add(index)
+    for index, role in _operations_of_accounts(summary):
+        reasons.setdefault(index, [role])
     return {index: list(dict.fromkeys(texts)) for index, texts in reasons.items()}, culprits
+
+
+def _operations_of_accounts(summary: ScenarioSummary) -> Iterator[tuple[int, str]]:
+    """An account may quote operations that the smallest counterexample does without."""
+    for reported in stories_of(summary):
+        if (witness := reported.story.witness) and reported.rounds[0].run is None:
+            roles = (
+                (witness.index, "the operation that the failure describes"),
+                (witness.last_right and witness.last_right.index, "the last right answer"),
+                (witness.read_index, "the first wrong answer"),
+            )
+            check = f"{reported.story.line}: {reported.story.promise}"
+            yield from ((at, f"{role} ({check})") for at, role in roles if at is not None)
 
 
 def _cited_operations(result: ExpectationSummary) -> Iterator[tuple[int, str, bool]]:

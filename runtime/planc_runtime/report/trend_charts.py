@@ -39,6 +39,7 @@ class Curve:
     goes: str
     """"worse", "better", or an empty string."""
     sentences: Sequence[str]
+    is_power: bool
 
 
 def curves(plan: str, trend: Trend) -> list[Curve]:
@@ -76,6 +77,7 @@ def _curve(plan: str, series: Series) -> Curve:
         span=(when(points[0].at), when(points[-1].at)),
         goes=_direction(trend) if trend else "",
         sentences=[f"{last}; {of.better} is better", *_sentences(trend)] if trend else [last],
+        is_power=not of.is_gated,
     )
 
 

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.plain_text import in_short
-from planc_runtime.results.failure_text import failures_of
+from planc_runtime.results.reported_stories import failures_of
 from planc_runtime.results.summary import (
     ScenarioSummary,
     ScenarioVerdict,

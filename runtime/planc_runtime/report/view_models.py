@@ -14,6 +14,7 @@ from planc_runtime.report import (
 from planc_runtime.report.case_comparison_tables import Table, tables
 from planc_runtime.report.error_tables import ErrorTable, error_tables
 from planc_runtime.report.fault_coverage import FaultCoverage, Hit, fault_coverage, hits
+from planc_runtime.report.finding_list import ListedFinding, list_findings
 from planc_runtime.report.inline_assets import PICTURES, embedded
 from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
 from planc_runtime.report.node_role_timeline import UNKNOWN, ScenarioEvents, class_of, read_events
@@ -21,17 +22,13 @@ from planc_runtime.report.plain_text import seconds
 from planc_runtime.report.timeline_data import PageShares, shares_of, timeline_data
 from planc_runtime.report.verdict_explanation import Explanation, explain_verdict
 from planc_runtime.results.coverage_totals import Coverage
-from planc_runtime.results.failure_text import (
-    ReportedStory,
-    Row,
-    background_rows,
-    reason_rows,
-    stories_of,
-)
+from planc_runtime.results.failure_text import Row, background_rows, cited_rows, reason_rows
 from planc_runtime.results.fault_summary import FaultSummary
 from planc_runtime.results.manifest import line_number
 from planc_runtime.results.part_verdicts import PartResult, part_results
+from planc_runtime.results.reported_stories import ReportedStory, stories_of
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.times_of_interest import shown_at
 from planc_vocabulary.output_terms import explain_terms
 lazy from planc_runtime.report.conflict_diagram import first_conflict
 lazy from planc_runtime.report.counterexample_diagram import draw as draw_counterexample_diagram
@@ -42,6 +39,7 @@ if TYPE_CHECKING:  # A lazy import would be loaded by the class that has it as a
     from planc_runtime.report import counterexample_diagram, cycle_diagram
     from planc_runtime.report.conflict_diagram import Conflict
     from planc_runtime.report.metric_chart import Chart
+    from planc_runtime.results.findings import Finding
 
 MAX_PICTURES = 12
 LARGEST_PICTURE = 2 * 1024 * 1024
@@ -72,6 +70,15 @@ class CounterexampleView:
 
 
 @dataclass(frozen=True)
+class FindingView:
+    finding: Finding
+    anchor: str
+    """Its id, unless an earlier scenario of the page has the finding too."""
+    at: float | None
+    """Its time on the timeline, if it has one there."""
+
+
+@dataclass(frozen=True)
 class ScenarioView:
     summary: ScenarioSummary
     anchor: str
@@ -84,8 +91,11 @@ class ScenarioView:
     drawn_story: ReportedStory | None
     """The story that the conflict already tells, so that its text is collapsed."""
     sentences: Explanation
+    findings: Sequence[FindingView]
     stories: Sequence[ReportedStory]
+    """Those of the findings, followed by the others."""
     reason: Sequence[Row]
+    cited: Sequence[Row]
     background: Sequence[Row]
     errors: Sequence[ErrorTable]
     proofs: Sequence[CounterexampleView]
@@ -93,6 +103,8 @@ class ScenarioView:
     faults: Sequence[FaultRow]
     source: Sequence[annotated_source.Line]
     states: Mapping[str, str]
+    results: Sequence[str]
+    """The result to show for each expectation."""
     packed: str
     """The timeline's packed data. It is empty if the page has too many scenarios."""
     logs: Sequence[tuple[str, Link | None]]
@@ -115,6 +127,16 @@ class ScenarioView:
             (e, seconds(e.summary.wall) if e.summary.wall else "")
             for e in part_results(self.summary)
         ]
+
+    def section_of(self, expectation: ExpectationSummary) -> FindingView | None:
+        """Return the finding that shows the evidence of a result, if each has its own section."""
+        return self.finding_of(expectation) if self.findings[1:] else None
+
+    def finding_of(self, expectation: ExpectationSummary) -> FindingView | None:
+        for each in self.findings:
+            if any(check is expectation for check in each.finding.reported.checks):
+                return each
+        return None
 
     def has_story_of(self, expectation: ExpectationSummary) -> bool:
         """Return whether the top of the scenario reports a result with all that it measured."""
@@ -139,12 +161,16 @@ class PlanView:
     exposure: FaultCoverage
     links: Sequence[Link]
     coverage: str
+    findings: Sequence[ListedFinding]
 
     @property
     def lead(self) -> ScenarioView | None:
-        """The failure that a page shows above its lists, which has a conflict if any does."""
+        """The scenario that a page shows first: that of the worst finding, or any that failed."""
+        if self.findings:
+            worst = self.findings[0].scenarios[0].summary
+            return next(each for each in self.scenarios if each.summary is worst)
         failed = (each for each in self.scenarios if each.summary.verdict is ScenarioVerdict.FAILED)
-        return min(failed, key=lambda each: each.conflict is None, default=None)
+        return next(failed, None)
 
     @property
     def terms(self) -> list[str]:
@@ -159,9 +185,10 @@ class PlanView:
 
 def view(plan: PlanReport, measured: Coverage | None) -> PlanView:
     """Build the view model of a plan's page."""
-    shares = shares_of(plan)
+    shares, listed = shares_of(plan), list_findings([plan])
+    firsts = {each.finding.id: each.scenarios[0].name for each in listed}
     scenarios = [
-        _scenario(plan, each, shares, number) for number, each in enumerate(plan.scenarios)
+        _scenario(plan, each, shares, number, firsts) for number, each in enumerate(plan.scenarios)
     ]
     found = [*each.hits for each in scenarios]
     return PlanView(
@@ -176,6 +203,7 @@ def view(plan: PlanReport, measured: Coverage | None) -> PlanView:
         exposure=fault_coverage(found, [each.summary for each in plan.scenarios]),
         links=_existing_file_links(plan.folder, plan.folder, _PLAN_FILES),
         coverage=measured.lines.percent if measured and measured.files else "",
+        findings=listed,
     )
 
 
@@ -199,18 +227,31 @@ _SCENARIO_FILES = (
 
 
 def _scenario(
-    plan: PlanReport, scenario: ScenarioReport, shares: PageShares, number: int
+    plan: PlanReport,
+    scenario: ScenarioReport,
+    shares: PageShares,
+    number: int,
+    firsts: Mapping[str, str],
 ) -> ScenarioView:
+    """`firsts` has the name of the first scenario of the page with each finding, by its id."""
     summary, folder = scenario.summary, scenario.folder
     scenario_events = read_events(folder, summary)
     source = annotated_source.read_source(folder)
     states = annotated_source.states(summary, scenario_events.reached, source)
     virtual = summary.backend == "sim" and summary.duration > 0
     conflict, stories = _conflict(summary), stories_of(summary)
+    stories[: len(scenario.findings)] = (each.reported for each in scenario.findings)
     drawn = conflict.expectation if conflict else None
+    anchor, has_timeline = quote(scenario.name, safe=""), scenario.name in shares.drawn
+    results = [annotated_source.result_of(each, summary, source) for each in summary.expectations]
+    # The record of a block passes if its trials have run, whatever they have found.
+    overruled = {
+        e.line for e, shown in zip(summary.expectations, results, strict=True) if shown != e.result
+    }
+    scenario_events.moments = [e for e in scenario_events.moments if e.line not in overruled]
     return ScenarioView(
         summary=summary,
-        anchor=quote(scenario.name, safe=""),
+        anchor=anchor,
         number=number,
         open=scenario.name in shares.opened,
         wall=seconds(summary.wall),
@@ -218,9 +259,18 @@ def _scenario(
         conflict=conflict,
         drawn_story=next((each for each in stories if each.rounds[0] is drawn), None),
         sentences=explain_verdict(summary),
+        findings=[
+            FindingView(
+                each,
+                each.id if firsts[each.id] == scenario.name else f"{each.id}-{anchor}",
+                shown_at(each.reported, scenario_events.length) if has_timeline else None,
+            )
+            for each in scenario.findings
+        ],
         stories=stories,
         reason=reason_rows(summary),
         errors=error_tables(summary),
+        cited=cited_rows(summary),
         background=[] if summary.verdict is ScenarioVerdict.PASSED else background_rows(summary),
         proofs=[
             _counterexample(each, summary)
@@ -231,9 +281,8 @@ def _scenario(
         faults=[_fault_row(fault, scenario_events) for fault in summary.faults],
         source=_excerpt(source, summary, states),
         states=states,
-        packed=timeline_data(scenario, scenario_events, shares)
-        if scenario.name in shares.drawn
-        else "",
+        results=results,
+        packed=timeline_data(scenario, scenario_events, shares) if has_timeline else "",
         logs=[(node.name, _log(plan, scenario, node.log)) for node in summary.logs],
         pictures=_pictures(folder / "files"),
         links=[
@@ -306,7 +355,10 @@ def _excerpt(
     if not lines or not 0 < first <= len(lines):
         return ()
     begin, end = annotated_source.extent(lines, first)
-    every = annotated_source.marked(lines, _name(summary), states, _notes([summary]))
+    notes = _notes([summary])
+    for line, reason in annotated_source.untested_calls(summary, lines).items():
+        notes.setdefault(line, []).append(f"not tested, because {reason}")
+    every = annotated_source.marked(lines, _name(summary), states, notes)
     return every[begin - 1 : end]
 
 

@@ -137,9 +137,8 @@ def replica_rows(witness: Witness | None) -> list[Labelled]:
             values.setdefault(each.value, []).append(each.node)
     parts = [f"{_subject(nodes, 'returns', 'return')} {value}" for value, nodes in values.items()]
     if silent := _nodes(witness.replicas, Holding.SILENT):
-        parts.append(
-            f"{join_words(silent)} gave no answer of {'their' if silent[1:] else 'its'} own"
-        )
+        own = "their own" if silent[1:] else "its own"
+        parts.append(f"{join_words(silent)} gave no answer of {own} to the final reads")
     parts += (
         f"{each.node} had returned {each.value} at {each.answered_at:.3f} s"
         for each in witness.replicas
@@ -168,12 +167,12 @@ def _extent(replicas: Sequence[Replica]) -> str:
     if lacking := _nodes(replicas, Holding.LACKS):
         if len(lacking) == len(replicas):
             return everywhere
-        return f"lost on every node that answered, which is {join_words(lacking)}"
+        return f"lost on every node that answered the final reads, which is {join_words(lacking)}"
     wrong = join_words(each.node for each in replicas if each.was_wrong) or "one node"
     if kept := [each.node for each in replicas if each.kept_it]:
         return f"stale on {wrong} for a time, but not lost: {join_words(kept)} later had it"
     if not _nodes(replicas, Holding.REPLACED):
-        return "no node answered"
+        return "no node answered the final reads"
     if all(each.was_wrong for each in replicas):
         return f"{everywhere}, and overwritten since"
     return f"missing on {wrong}, and overwritten before any other node was read"

@@ -5,18 +5,17 @@ from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple
 
 from planc_host.text_sanitizer import sanitize
-from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.exchange import Exchange, Origin
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.reported_stories import ReportedStory, failures_of, stories_of
 from planc_runtime.results.story import WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.phrases import shorten
-from planc_vocabulary.result_kinds import DIFFERENCES, ResultKind
+from planc_vocabulary.result_kinds import ResultKind
 lazy from planc_host.text_wrapping import wrapped
 lazy from planc_runtime.results.account_rows import account_rows, fault_text, replica_rows
-lazy from planc_runtime.results.failure_order import in_order_seen
 lazy from planc_runtime.results.fault_selection import described, disturbances
-lazy from planc_runtime.results.story_builder import stories_of_differences, story_of
+lazy from planc_runtime.results.findings import Finding, findings_of, list_heading
 
 WHOLE_LISTS = "`-v` and the report have the rest of each list that ends with a count"
 _IN_FULL, LISTED = 3, 6
@@ -30,7 +29,9 @@ _MIN_REPEAT = 6
 _ACCEPT = "accept"
 """The label of the rows that users copy into a plan."""
 _AFTER_FAULTS = "none was active then, so the symptom may need no fault; before it came:"
-_SUFFIXES = {Result.INCONCLUSIVE: " [inconclusive]", Result.XFAILED: " [known bug]"}
+_OTHER_FINDINGS = (
+    "`-v` and the report have each finding in full, and `planc accept` marks them as known bugs"
+)
 
 Role = Literal["heading", "detail", "command"]
 
@@ -45,85 +46,22 @@ class Line(NamedTuple):
     role: Role
 
 
-@dataclass(slots=True)
-class ReportedStory:
-    """A story, with the results that it stands for."""
-
-    story: Story
-    rounds: list[ExpectationSummary]
-    """The results of its own statement."""
-    also: list[Story] = field(default_factory=list)
-    """The other checks that have seen the same violation."""
-
-    @property
-    def heading(self) -> str:
-        if self.rounds[0].kind is ResultKind.KNOWN_SYMPTOM:
-            return f"{self.story.promise}  (again)"
-        count = f"  ({len(self.rounds):,} times)" if self.rounds[1:] else ""
-        return self.story.promise + _SUFFIXES.get(self.rounds[0].result, "") + count
-
-    @property
-    def rows(self) -> list[Row]:
-        rows = story_rows(self.story)
-        for each in self.also[:_IN_FULL]:
-            promise = f"  {each.promise}\n" if len(each.promise) <= _BRIEF else " "
-            measured = f": {each.measured}" if len(each.measured) <= _BRIEF else ""
-            rows.append(Row("also", f"{each.line}{promise}fails with it{measured}"))
-            # Only this check may have seen whether the data is lost, or stale on some nodes.
-            extent = [Row(*row) for row in replica_rows(each.witness)[:1]]
-            rows += (Row("also", row.text) for row in extent if row not in rows)
-        if more := self.also[_IN_FULL:]:
-            rows.append(Row("also", f"and {', '.join(each.line for each in more)}"))
-        return rows
-
-
-def failures_of(summary: ScenarioSummary) -> list[ExpectationSummary]:
-    """Return the failed expectations in the order in which planc saw them, then the undecided.
-
-    A known bug is among them only if the verdict rests on it.
-    """
-    known = [Result.XFAILED] if summary.verdict is ScenarioVerdict.XFAILED else []
-    results = (Result.FAILED, *known, Result.INCONCLUSIVE)
-    groups = [[e for e in summary.expectations if e.result is result] for result in results]
-    if not any(groups):
-        return []
-    return [*in_order_seen(group) for group in groups]
-
-
-def by_statement(failures: Iterable[ExpectationSummary]) -> list[list[ExpectationSummary]]:
-    rounds: dict[tuple[str, str, Result], list[ExpectationSummary]] = {}
-    for each in failures:
-        # One call can be the cause of several races, and several nodes can exit.
-        is_distinct = each.kind in (ResultKind.RACE, ResultKind.UNEXPECTED_EXIT)
-        text = str(each.data.get("node", each.measured)) if is_distinct else each.text
-        rounds.setdefault((each.line, text, each.result), []).append(each)
-    return list(rounds.values())
-
-
-def stories_of(summary: ScenarioSummary) -> list[ReportedStory]:
-    """Return one story for each violation, however many checks have seen it."""
-    reported: list[ReportedStory] = []
-    for rounds in by_statement(failures_of(summary)):
-        first = rounds[0]
-        if DIFFERENCES in first.data:
-            reported += (ReportedStory(each, rounds) for each in stories_of_differences(first))
-            continue
-        # The faults and the errors of a scenario's other run are not stored.
-        faults, errors = ([], []) if first.run else (summary.faults, summary.errors)
-        story = first.story or story_of(first, faults, errors)
-        alike = (
-            e
-            for e in reported
-            if (e.rounds[0].run, e.rounds[0].result) == (first.run, first.result)
-        )
-        if same := next((each for each in alike if story.has_cause_of(each.story)), None):
-            same.also.append(story)
-        else:
-            reported.append(ReportedStory(story, rounds))
-    return reported
-
-
 # --- rows ---
+
+
+def reported_rows(reported: ReportedStory) -> list[Row]:
+    """Return the rows of a story, and then those of the other checks that have seen it."""
+    rows, others = story_rows(reported.story), [each.story for each in reported.also]
+    for each in others[:_IN_FULL]:
+        promise = f"  {each.promise}\n" if len(each.promise) <= _BRIEF else " "
+        measured = f": {each.measured}" if len(each.measured) <= _BRIEF else ""
+        rows.append(Row("also", f"{each.line}{promise}fails with it{measured}"))
+        # Only this check may have seen whether the data is lost, or stale on some nodes.
+        extent = [Row(*row) for row in replica_rows(each.witness)[:1]]
+        rows += (Row("also", row.text) for row in extent if row not in rows)
+    if more := others[_IN_FULL:]:
+        rows.append(Row("also", f"and {', '.join(each.line for each in more)}"))
+    return rows
 
 
 def story_rows(story: Story) -> list[Row]:
@@ -184,15 +122,24 @@ def reason_rows(summary: ScenarioSummary) -> list[Row]:
     return [*errors, *(Row("log", each) for each in summary.logged_with_error[:2])]
 
 
-def background_rows(summary: ScenarioSummary) -> list[Row]:
-    """Return the errors of the whole run, whether or not they concern a failure."""
-    examples = (example for each in failures_of(summary) for example in each.examples)
-    exchanges = list(dict.fromkeys([*examples, *summary.errors]))
-    rows = [Row("log", each) for each in summary.logged]
+def cited_rows(summary: ScenarioSummary) -> list[Row]:
+    """Return the requests that the failures cite, which need not be errors."""
+    examples = dict.fromkeys(example for each in failures_of(summary) for example in each.examples)
+    return _whole_exchanges(each for each in examples if each not in summary.errors)
+
+
+def _whole_exchanges(exchanges: Iterable[Exchange]) -> list[Row]:
+    rows: list[Row] = []
     for each in exchanges:
         sender = "  (sent by planc)" if each.origin is Origin.PLANC else ""
         shown = exchange_rows(replace(each, response=each.response + sender))
         rows += (*shown, Row("output", each.output))
+    return _with_text(rows)
+
+
+def background_rows(summary: ScenarioSummary) -> list[Row]:
+    """Return the errors of the whole run, whether or not they concern a failure."""
+    rows = [*(Row("log", each) for each in summary.logged), *_whole_exchanges(summary.errors)]
     for ended in summary.exits:
         rows.append(Row("exit", f"{ended.node} at {ended.at:.3f} s: {ended.reason or ended.cause}"))
     notes = (*summary.describe_rollbacks(), *summary.advise_on_first_start())
@@ -208,16 +155,29 @@ def failure_lines(
 ) -> list[Line]:
     """Return why a scenario did not pass, and its replay command, for a terminal of some width."""
     page = _Page(width, margin="  ")
-    page.scenario(summary, verbose=verbose)
+    page.scenario(summary, verbose=verbose, only_worst=not verbose)
     if summary.replay:
         page.add("replay: ", summary.replay, "command")
     return page.lines
 
 
 def failure_text(summary: ScenarioSummary, separator: str = "  ") -> str:
-    """Return the same lines unwrapped and without the command. `separator` follows a location."""
+    """Return such lines unwrapped and without the command. `separator` follows a location.
+
+    Its reader cannot ask for more, so it tells several findings.
+    """
     page = _Page(separator=separator)
-    page.scenario(summary, verbose=False)
+    page.scenario(summary, verbose=False, only_worst=False)
+    return "\n".join(each.text for each in page.lines)
+
+
+def finding_text(finding: Finding) -> str:
+    """Return one finding in full, without a command."""
+    page, reported = _Page(), finding.reported
+    page.heading(reported.story.line, reported.heading)
+    page.rows(reported_rows(reported))
+    for note in reported.story.notes:
+        page.add("note: ", note)
     return "\n".join(each.text for each in page.lines)
 
 
@@ -234,8 +194,12 @@ class _Page:
     separator: str = "  "
     lines: list[Line] = field(default_factory=list)
 
-    def scenario(self, summary: ScenarioSummary, *, verbose: bool) -> None:
-        reported, context = stories_of(summary), ""
+    def scenario(self, summary: ScenarioSummary, *, verbose: bool, only_worst: bool) -> None:
+        reported, findings, context = stories_of(summary), findings_of(summary), ""
+        if findings[1:]:
+            self._list(findings)
+        if has_left_out := only_worst and bool(findings[1:]):
+            del reported[1 : len(findings)]
         if stated := next(
             (e for e in failures_of(summary) if states_failure(summary.because, e)), None
         ):
@@ -250,6 +214,8 @@ class _Page:
         self._stories(listed, summary.replay, verbose=verbose)
         if len(reported) > len(listed):
             self.add("", f"... and {len(reported) - len(listed)} more, which are in the report")
+        if has_left_out:
+            self.add("note: ", _OTHER_FINDINGS)
         for line in summary.stacks:
             self.add("    ", line)
         notes = (note for each in reported[:_IN_FULL] for note in each.story.notes)
@@ -267,6 +233,13 @@ class _Page:
         elif self._has_cut_list(summary):
             self.add("note: ", WHOLE_LISTS)
 
+    def _list(self, findings: Sequence[Finding]) -> None:
+        self.add("", f"{list_heading(len(findings))}:", "heading")
+        digits = len(str(len(findings)))
+        for number, each in enumerate(findings, 1):
+            label = f"    {number:>{digits}}. {each.id}  "
+            self.add(label, f"{each.damage} at {each.line}: {each.headline}")
+
     def _has_cut_list(self, summary: ScenarioSummary) -> bool:
         # Lines may be wrapped.
         shown = " ".join(word for each in self.lines for word in each.text.split())
@@ -275,7 +248,7 @@ class _Page:
     def _stories(self, reported: Sequence[ReportedStory], replay: str, *, verbose: bool) -> None:
         said: set[Row] = set()
         for place, each in enumerate(reported):
-            story, rows = each.story, each.rows
+            story, rows = each.story, reported_rows(each)
             if not (verbose or story.replay):
                 rows = _shortened(rows, story, said, is_brief=place >= _IN_FULL)
             said.update(rows)
@@ -289,7 +262,7 @@ class _Page:
             self.heading(each.line, f"all evidence of `{each.text}`")
             for line in (each.measured, *each.evidence, *each.log_lines):
                 self.add("    ", line)
-        rows = background_rows(summary)
+        rows = [*cited_rows(summary), *background_rows(summary)]
         if any(each.story.other_faults for each in stories_of(summary)):
             rows += (Row("fault", fault_text(described(e))) for e in disturbances(summary.faults))
         if rows:

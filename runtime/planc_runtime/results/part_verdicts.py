@@ -10,7 +10,7 @@ from typing import NamedTuple
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.summary import PartSummary, ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
-lazy from planc_runtime.results.failure_text import failures_of
+lazy from planc_runtime.results.reported_stories import failures_of
 
 
 class PartResult(NamedTuple):
@@ -21,6 +21,11 @@ class PartResult(NamedTuple):
     @property
     def verdict(self) -> str:
         return self.summary.verdict.value if self.has_run else DID_NOT_RUN
+
+    @property
+    def doubt(self) -> str:
+        """The reason why it is inconclusive, if it is."""
+        return self.summary.because if self.summary.verdict is ScenarioVerdict.INCONCLUSIVE else ""
 
 
 def judge_parts(summary: ScenarioSummary) -> None:

@@ -162,8 +162,8 @@ class ScenarioResult:
     """The `remarks` that are printed only on request."""
     failed_lines: Sequence[str] = ()
     """The locations of the checks that have failed."""
-    parts: Sequence[tuple[str, str, float]] = ()
-    """The verdict, title and seconds of each titled part."""
+    parts: Sequence[tuple[str, str, float, str]] = ()
+    """The verdict, title and seconds of each titled part, and why it is inconclusive."""
     failures: int = 0
     """The number of distinct failures, which an interrupted run may have too."""
     backend: str = ""
@@ -197,7 +197,7 @@ class ScenarioResult:
             routine_remarks=tuple(filter(summary.is_routine, remarks)),
             failed_lines=tuple(dict.fromkeys(failed)),
             parts=tuple(
-                (each.verdict, each.summary.title, each.summary.wall)
+                (each.verdict, each.summary.title, each.summary.wall, each.doubt)
                 for each in part_results(summary)
             ),
             failures=summary.failure_count,

@@ -61,6 +61,17 @@ class PlanEntry(Record):
     scenarios: list[ScenarioEntry]
 
 
+class FindingEntry(Record):
+    id: str
+    damage: str
+    headline: str
+    line: str
+    link: str
+    """Its address in the report, relative to the report directory."""
+    scenarios: list[str]
+    """The folders of the scenarios that have it."""
+
+
 class RunSummary(Record):
     version: int = RUN
     verdict: str
@@ -70,6 +81,8 @@ class RunSummary(Record):
     counts: dict[str, int]
     unavailable: int = 0
     """The number of scenarios that lacked a program or a capability."""
+    findings: list[FindingEntry] = Field(default_factory=list)
+    """The most harmful first."""
     plans: list[PlanEntry]
     did_not_run: list[OmittedScenario] = Field(default_factory=list)
     """The scenarios of these plans that were not selected or not reached."""

@@ -189,6 +189,8 @@ def _witness_in(failure: ExpectationSummary) -> Witness | None:
         read_at=last["start"] if against else None,
         is_loss=is_lost or (against is first and not proof.get("omitted") and len(others) == 1),
         affected=[each["start"] for each in operations],
+        index=first.get("id"),
+        read_index=last.get("id") if against else None,
     )
 
 

@@ -330,6 +330,8 @@ class ScenarioSummary(Record):
     parts: list[PartSummary] = Field(default_factory=list)
     clean_up: list[CleanUpSummary] = Field(default_factory=list)
     """The statements of `after scenario`, once for each run."""
+    came_due: list[str] = Field(default_factory=list)
+    """The locations of the `at` lines whose time has come. Their actions may be on other lines."""
     not_reached: list[StatementSummary] = Field(default_factory=list)
     not_executed: list[OmissionSummary] = Field(default_factory=list)
     """Statements that were due but dropped. Any of them prevents a pass."""

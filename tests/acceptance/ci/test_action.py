@@ -93,6 +93,7 @@ def test_errors_become_annotations(action: Action) -> None:
 def test_a_project_in_a_folder_is_annotated_there(action: Action) -> None:
     change(action.project, "wait 10ms", "wait 10")
     action.inputs = {"working-directory": "project"}
+    (action.project / ".git").rename(action.project.parent / ".git")
     action.project = action.project.parent
     step = action.run("check")
     assert step.out.startswith("::error file=project/plans/small.plan,line=5,")

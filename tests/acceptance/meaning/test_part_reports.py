@@ -1,5 +1,6 @@
 """Each titled part has its verdict in JUnit, the report and the terminal."""
 
+import re
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -107,7 +108,8 @@ def root(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def junit_results(root: Path) -> dict[str, str]:
     found: dict[str, list[str]] = {}
-    for case in ElementTree.parse(next(root.glob("reports/*/junit.xml"))).iter("testcase"):
+    scenarios = ElementTree.parse(next(root.glob("reports/*/junit.xml"))).getroot()[0]
+    for case in scenarios.iter("testcase"):
         types = [each.attrib["type"] for each in case if each.tag != "system-out"]
         found.setdefault(case.attrib["name"].partition(" / ")[0], []).extend(types or ["passed"])
     return {title: " ".join(results) for title, results in found.items()}
@@ -121,6 +123,7 @@ def test_each_part_is_reported(root: Path, command: tuple[str, ...]) -> None:
     assert junit_results(root) == {title: case[-1] for title, case in CASES.items()}, done.stdout
     assert "did not run <2>" in " ".join(done.stdout.replace(":", "").split())
     assert "note: this keeps a part from passing: parts.plan" in " ".join(done.stdout.split())
+    assert re.search(r"inconclusive:? +<0>.*\n +parts\.plan:\d+: ", done.stdout)
     assert ScenarioSummary.read(root / "reports/parts/scenarios/test_stress_run").run == "stress"
     healed = ScenarioSummary.read(root / "reports/parts/scenarios/test_healed")
     assert [each.outcome for each in healed.clean_up] == ["done"]

@@ -36,7 +36,7 @@ def test_two_stacks_run_the_trials_of_one_and_find_the_same(tmp_path, monkeypatc
     assert list(folder.glob("stack-2/*.log"))
     assert not list(tmp_path.glob("reports/*/stack-2"))
     [junit] = tmp_path.glob("reports/*/junit.xml")
-    assert len(ElementTree.parse(junit).findall(".//testcase")) == 1
+    assert [suite.get("tests") for suite in ElementTree.parse(junit).getroot()] == ["1", "3"]
 
 
 @pytest.mark.parametrize("stacks", ["1", pytest.param("2", marks=pytest.mark.nightly)])

@@ -75,6 +75,7 @@ WITHOUT_NODES = {
     "compile": (),
     "recheck": ("reports/first/scenarios/test_reads/history.jsonl",),
     "list": (),
+    "accept": (),
     "gaps": (),
     "diff": ("--against", "HEAD"),
     "show": (),

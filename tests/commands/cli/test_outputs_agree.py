@@ -46,7 +46,8 @@ def test_five_outputs_of_one_run_agree(project: Path, planc: Planc) -> None:
         text = (reports / name).read_text()
         assert text.count("one was 1") >= 2, name
         assert "it needs real disks" in text
-    assert done.out.count("one was 1") == 2
+    # The list has both findings, and the first is then told in full.
+    assert done.out.count("one was 1") == 3
     assert "it needs real disks" in done.out
     assert "1 failed, 1 passed, 1 skipped" in done.out
 
@@ -70,7 +71,7 @@ def of_markdown(reports: Path) -> dict[str, str]:
 
 def of_junit(reports: Path) -> dict[str, str]:
     found = {}
-    for case in etree.parse(str(reports / "small/junit.xml")).iter("testcase"):
+    for case in etree.parse(str(reports / "small/junit.xml")).iterfind("testsuite[1]/testcase"):
         inside = [child for child in case if child.tag in ("failure", "error", "skipped")]
         kind = inside[0].get("type") or inside[0].tag if inside else "passed"
         found[str(case.get("name"))] = "skipped" if kind == "skipped" else str(kind)

@@ -216,7 +216,9 @@ def test_the_lag_of_a_replica_is_not_taken_for_the_loss() -> None:
     )
 
     assert 10 in named(rows)
-    assert rows["finally"].startswith("lost on every node that answered, which is n3")
+    assert rows["finally"].startswith(
+        "lost on every node that answered the final reads, which is n3"
+    )
 
 
 def test_a_stale_read_that_does_not_last_is_no_loss() -> None:

@@ -1,5 +1,6 @@
 """Each view of a result leads with the first thing that went wrong."""
 
+import re
 import sys
 
 import pytest
@@ -29,11 +30,13 @@ FAILS, TIMES_OUT = "expect count(store) == 7", "wait until count(store) == 3 wit
         (f"{FAILS}; {TIMES_OUT} 1s", FAILS),
         (f"always n1.running; stop n1; wait 1s; {FAILS}; {TIMES_OUT} 1s", "always n1.running"),
         (f"{FAILS}; always n1.running; wait 1s; stop n1; {TIMES_OUT} 1s", FAILS),
-        (f"{FAILS}; {TIMES_OUT} 20s", FAILS),
+        (f"{FAILS}; {TIMES_OUT} 20s", "n1 exited unexpectedly"),
         (f"wait 11s; {FAILS}; {TIMES_OUT} 1s", "n1 exited unexpectedly"),
     ],
 )
-def test_each_view_names_the_first_failure(project: Project, body: str, first: str) -> None:
+def test_each_view_names_the_first_of_the_worst_failures(
+    project: Project, body: str, first: str
+) -> None:
     (project.root / "plans/db.py").write_text(NODE)
     summary = project.run(SYSTEM, body)
 
@@ -41,6 +44,13 @@ def test_each_view_names_the_first_failure(project: Project, body: str, first: s
     assert first in in_short(summary)
     assert first in headline(summary)
     assert first in "".join(failure_text(summary).splitlines()[:2])
+
+
+def test_a_missed_within_names_its_slowest_line(project: Project) -> None:
+    (project.root / "plans/db.py").write_text(NODE)
+    summary = project.run(SYSTEM, "within 2s {; wait 100ms; wait 1500ms; wait 700ms; }")
+
+    assert re.search(r"slowest line took 1.5 s of that: \S+  wait 1500ms", failure_text(summary))
 
 
 def test_a_routine_remark_is_no_part_of_a_failure(project: Project) -> None:

@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 from tests.runtime.report.conflicts import CASES, Case, early, failure, fault, late
 from tests.runtime.report.conftest import failed, summary
+from tests.runtime.report.races import race, races
 from tests.runtime.report.test_code_coverage import NODE, run_measured
 
 from planc_runtime.report import assemble
@@ -31,6 +32,7 @@ CHROMIUM = shutil.which("chromium") or shutil.which("google-chrome")
 REQUIRED = bool(os.environ.get("PLANC_REQUIRE_SYSTEMS"))
 MANY = 100_000
 SCREEN = {"width": 1280, "height": 720}
+PHONE = {"width": 390, "height": 844}
 OURS = ("COVERAGE_", "COV_", "PYTEST_CURRENT_", "PYTEST_XDIST_", "PLANC_")
 """The variables that the test suite sets for its own subprocesses must not reach this run."""
 STARTER = ROOT / "compiler/planc/init/demo"
@@ -142,44 +144,36 @@ def test_each_page_tells_a_failure_once(page: Any, tmp_path: Path) -> None:
 
     for path in (tmp_path / "index.html", tmp_path / scenario.plan / "index.html"):
         page.goto(path.as_uri())
-        assert page.locator("body").inner_text().count(expectation.measured) == 1
+        selected = "".join(page.locator(".inspector").all_inner_texts())
+        shown = page.locator("body").inner_text().replace(selected, "")
+        assert shown.count(expectation.measured) == 1
         assert page.locator("figure:visible").count() == 1
 
     page.get_by_text("Counterexample:").click()
     assert page.locator("svg .culprit").is_visible()
 
 
-def race(table: str, result: str) -> ExpectationSummary:
-    requests, responses = [f"A: POST /{table}", f"B: PUT /{table}"], ["-> 201", "-> 200"]
-    write, rows = ["", f"INSERT INTO {table}"], [f"now: 2 new rows in {table}"]
-    return ExpectationSummary(
-        line="first.plan:34",
-        text=f"call shop.add_{table}()",
-        result=result,
-        kind="race",
-        measured=f"both are stored in {table}",
-        evidence=rows,
-        data={
-            "telling": [requests, write, responses],
-            "side_by_side": [requests, [f"SELECT 1 FROM {table}", ""], write, responses],
-            "rows": rows,
-            "replay": f"planc run --calls shop.add_{table}",
-        },
-    )
+def page_of(folder: Path, **fields: Any) -> str:
+    scenario = summary(**fields)
+    scenario.write(folder / scenario.plan / "scenarios" / scenario.test)
+    assemble(folder)
+    return (folder / scenario.plan / "index.html").as_uri()
 
 
 def test_a_page_tells_each_race_once(page: Any, tmp_path: Path) -> None:
-    races = [race("users", "failed"), race("orders", "failed"), race("carts", "xfailed")]
-    because = f"{races[0].line}: {races[0].text}: {races[0].measured}"
-    scenario = summary(**failed(expectations=races, because=because, replay="planc run"))
-    scenario.write(tmp_path / scenario.plan / "scenarios" / scenario.test)
-    assemble(tmp_path)
-    page.goto((tmp_path / scenario.plan / "index.html").as_uri())
+    results = [race("users"), race("orders"), race("carts", "xfailed")]
+    because = f"{results[0].line}: {results[0].text}: {results[0].measured}"
+    page.goto(
+        page_of(tmp_path, **failed(expectations=results, because=because, replay="planc run"))
+    )
+    page.locator("details.found:not([open]) > summary").click()
 
     shown = page.locator("body").inner_text()
-    for start in ("both are stored in ", "POST /", "INSERT INTO ", "rows in ", "--calls shop.add_"):
+    for start in ("POST /", "INSERT INTO ", "rows in ", "--calls shop.add_"):
         assert [shown.count(start + table) for table in ("users", "orders")] == [1, 1], start
     assert shown.count("planc run") == 2
+    # A race is recorded after the last trial, which is not when it happened.
+    assert page.locator("path.finding, [data-finding]").count() == 0
 
     # The evidence adds the other statements, and all of a known bug, which has no story here.
     for evidence in page.locator(".proof summary").all():
@@ -187,6 +181,73 @@ def test_a_page_tells_each_race_once(page: Any, tmp_path: Path) -> None:
     shown = page.locator("body").inner_text()
     for start in ("SELECT 1 FROM ", "rows in ", "--calls shop.add_"):
         assert [shown.count(start + table) for table in ("users", "orders", "carts")] == [1, 1, 1]
+
+
+def test_one_click_leads_from_the_index_to_any_of_fifty_findings(page: Any, tmp_path: Path) -> None:
+    page_of(tmp_path, **failed(expectations=races(50)))
+    page.set_viewport_size(PHONE)
+    page.emulate_media(color_scheme="dark")
+    page.goto((tmp_path / "index.html").as_uri())
+    sync_api.expect(page.get_by_text("50 findings, the most harmful first")).to_be_in_viewport()
+    sync_api.expect(page.locator(".findings .badge").first).to_have_text("lost data")
+    assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
+
+    page.get_by_role("link", name="both are stored in t40").click()
+
+    sync_api.expect(page.get_by_text("B: INSERT INTO t40")).to_be_in_viewport()
+    assert page.locator("details.found[open]").count() == 2
+    assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
+
+
+def test_the_timeline_marks_each_finding_and_leads_to_its_log(page: Any, found: Path) -> None:
+    plot = open_page(page, found)
+    sections = page.locator("details.found").all()
+    assert plot.locator("path.finding").count() == len(sections) == 2
+
+    for section in reversed(sections):
+        name = section.get_attribute("id")
+        page.locator(f".findings a[href='#{name}']").click()
+        button = section.locator("button[data-finding]")
+        button.click()
+        assert f"{pinned_time(page):.3f} s" in button.inner_text()
+        assert page.locator(".inspector h4").inner_text().endswith(f"finding {name}")
+        assert page.locator(".logs .current").count() == 1
+        sync_api.expect(plot).to_be_in_viewport()
+
+
+def test_a_key_steps_while_the_list_of_nodes_has_the_focus(page: Any, found: Path) -> None:
+    open_page(page, found)
+    nodes, before = page.get_by_label("logs of which node"), pinned_time(page)
+    nodes.press("n")
+    assert (nodes.input_value(), pinned_time(page) > before) == ("", True)
+
+
+@pytest.mark.parametrize(
+    ("verdict", "because", "words"),
+    [
+        ("inconclusive", "first.plan:27: the fault had no effect", "every fault is applied"),
+        ("error", "n1 exited before it was ready\nImportError: no redis", "it could not be run"),
+    ],
+)
+def test_a_verdict_without_a_finding_gives_its_reason(
+    page: Any, tmp_path: Path, verdict: str, because: str, words: str
+) -> None:
+    page_of(tmp_path, verdict=verdict, because=because)
+    page.set_viewport_size(PHONE)
+    page.goto((tmp_path / "index.html").as_uri())
+    reason, *rest = because.splitlines()
+    assert page.locator("h1").inner_text() == f"1 {verdict}"
+    sync_api.expect(page.get_by_text(reason)).to_be_in_viewport()
+
+    page.get_by_role("link", name="an acknowledged write is never lost").click()
+
+    sync_api.expect(page.locator(f".sentences.{verdict}")).to_contain_text(reason)
+    assert words in page.locator(f".sentences.{verdict}").inner_text()
+    assert page.locator("#findings, .identity, .badge.passed").count() == 0
+    for line in rest:
+        page.get_by_text("More details").click()
+        assert page.get_by_text(line).is_visible()
+    assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
 
 
 def test_a_page_lists_every_trial_and_the_evidence_of_each_advisory(page: Any, tmp_path: Path):
@@ -378,10 +439,8 @@ def test_a_line_that_a_node_logged_leads_to_its_time_in_every_view(page: Any, fo
     logs.get_by_role("searchbox").fill("")
 
     assert pinned_time(page) == float(at)
-    assert (
-        f"{node}\nleader" in inspector.inner_text()
-        or f"{node}\ncandidate" in inspector.inner_text()
-    )
+    # The line has its exact time, and the next poll has yet to see the new role.
+    assert re.search(rf"roles of the last poll\n(?s:.*){node}\n[a-z]+", inspector.inner_text())
     assert plot.locator(".pin").is_visible()
     sync_api.expect(logs.locator(".current.on .text")).to_have_text(text)
     before = page.locator(".message.before .at").last.text_content()
@@ -458,7 +517,8 @@ def test_a_failed_check_is_not_hidden_by_one_that_passed(page: Any, tmp_path: Pa
     assemble(tmp_path)
     page.goto((tmp_path / scenario.plan / "index.html").as_uri())
 
-    assert page.locator("path.moment").last.get_attribute("class") == "moment failed"
+    marks = [each.get_attribute("class") for each in page.locator("path.moment").all()]
+    assert marks == ["moment passed", "moment failed", "moment finding"]
     label, grid = page.locator("text.moment").bounding_box(), page.locator(".lanes").bounding_box()
     assert label["x"] + label["width"] < grid["x"] + grid["width"] - 14
 

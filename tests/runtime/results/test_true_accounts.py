@@ -63,8 +63,9 @@ def test_an_old_answer_is_not_shown_as_final() -> None:
     witness = judged("linearizable", made).witness
     replicas = replicas_of(*find_write(witness, made), witness.read_at, ["n1", "n2"])
     assert [text for _, text in replica_rows(replace(witness, replicas=replicas))] == [
-        "lost on every node that answered, which is n1",
-        "n1 returns 1; n2 gave no answer of its own; n2 had returned 1 at 4.000 s",
+        "lost on every node that answered the final reads, which is n1",
+        "n1 returns 1; n2 gave no answer of its own to the final reads; "
+        "n2 had returned 1 at 4.000 s",
     ]
 
 

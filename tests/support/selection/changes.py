@@ -13,7 +13,7 @@ from pathlib import Path, PurePosixPath
 import pytest
 
 _COMMANDS_AND_TOOLS = [
-    f"compiler/planc/{each}" for each in ("cli", "hunt", "init", "mutate", "tools")
+    f"compiler/planc/{each}" for each in ("accept", "cli", "hunt", "init", "mutate", "tools")
 ]
 _VERBS = PurePosixPath("compiler/planc/cli/verbs")
 _MAIN = PurePosixPath("compiler/planc/cli/main.py")

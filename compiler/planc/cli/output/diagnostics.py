@@ -42,7 +42,9 @@ def show_diagnostics(result: Result, output_format: str, verb: str = "check") ->
     paths = {span.path for each in diagnostics for span in _spans(each)}
     root = Path(result.root)
     sources = {path: load(root / path, root) for path in paths}
-    text = render(diagnostics, sources, output_format, color=colored(sys.stdout), verb=verb)
+    text = render(
+        diagnostics, sources, output_format, color=colored(sys.stdout), verb=verb, root=root
+    )
     print_formatted(text, output_format)
 
 

@@ -11,7 +11,7 @@ from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.failure_rates import rate_in
 lazy from planc_runtime.results.account_rows import needs_no_fault
-lazy from planc_runtime.results.failure_text import stories_of
+lazy from planc_runtime.results.reported_stories import stories_of
 
 _MAX_COMMANDS = 3
 _REAL_ATTEMPTS = 5

@@ -12,8 +12,9 @@ from planc.cli.console import print_wrapped
 from planc.execution.runner.flake_rates import by_scenario, flake_rates
 from planc_host.system_calls.paths import relative_path
 from planc_host.text_sanitizer import sanitize
-from planc_runtime.results.failure_text import failure_lines, failures_of
+from planc_runtime.results.failure_text import failure_lines
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.reported_stories import failures_of
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Result
 from planc_vocabulary.backend_choice import offered_backends
@@ -53,12 +54,15 @@ def show_verdict(console: Console, outcome: ScenarioResult, backend: str, number
 def show_parts(console: Console, outcome: ScenarioResult, indent: int) -> None:
     width = max((len(verdict) for verdict, *_ in outcome.parts), default=0)
     if outcome.has_run:
-        for verdict, title, wall in outcome.parts:
+        for verdict, title, wall, doubt in outcome.parts:
             line = Text(" " * indent)
             line.append(f"{verdict:<{width}}  ", STYLE.get(verdict, "bright_black"))
             line.append(sanitize(title))
             line.append(f" ({wall:.1f} s)" if wall else "", "bright_black")
             console.print(line, soft_wrap=True)
+            if doubt:
+                margin = indent + width + 2
+                print_wrapped(console, " " * margin + _first_line(doubt), margin, STYLE[verdict])
 
 
 def show_exemptions(console: Console, outcomes: Sequence[ScenarioResult]) -> None:

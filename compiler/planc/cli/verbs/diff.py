@@ -209,6 +209,7 @@ def _context(
 ) -> RenderContext:
     base = () if options.against is None else ("--against", options.against)
     return RenderContext(
+        root=_current_root(options),
         command=shlex.join(("planc", "diff", *base, *options.paths)),
         against=against,
         failing=options.fail_on,

@@ -4,6 +4,7 @@ import sys
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from itertools import zip_longest
+from pathlib import Path
 from typing import TextIO
 lazy import difflib
 
@@ -91,7 +92,7 @@ class _Formatting:
             if text is not None and not (self.check or self.diff):
                 rewrite(path, text)
                 self._print_status(f"formatted {source.path}")
-        self._show(sys.stdout)
+        self._show(sys.stdout, project.root)
         if self.human_readable and not self.diff:
             changed = "would change" if self.check else "changed"
             print(f"{plural(len(files), 'file')}, {self.changed} {changed}")
@@ -135,9 +136,11 @@ class _Formatting:
         if self.human_readable:
             print(line)
 
-    def _show(self, file: TextIO) -> None:
+    def _show(self, file: TextIO, root: Path | None = None) -> None:
         found = Diagnostics(self.found)
-        text = render(found, self.sources, self.output_format, color=colored(file), verb="fmt")
+        text = render(
+            found, self.sources, self.output_format, color=colored(file), verb="fmt", root=root
+        )
         print_formatted(text, self.output_format, file)
 
     @property

@@ -79,7 +79,7 @@ def _lint(
     for path, text in linted.texts.items():
         rewrite(Path(root, path), text)
     register_codes(each.code() for each in selection.rules())
-    _show(linted, len(files), output_format)
+    _show(linted, len(files), output_format, project.root)
     serious = [each for each in linted.found if each.severity is not Severity.NOTE]
     return FINDINGS if serious or linted.errors else CLEAN
 
@@ -98,14 +98,19 @@ def _relative_path(root: str, path: Path) -> str:
     return relative
 
 
-def _show(linted: LintResult, files: int, output_format: str) -> None:
+def _show(linted: LintResult, files: int, output_format: str, root: Path) -> None:
     diagnostics = Diagnostics([*linted.errors, *linted.found])
     plain = output_format == "full"
     if linted.fixed and plain:
         print(f"{plural(linted.fixed, 'problem')} fixed")
     if diagnostics or output_format in DOCUMENT_FORMATS:
         text = render(
-            diagnostics, linted.sources, output_format, color=colored(sys.stdout), verb="lint"
+            diagnostics,
+            linted.sources,
+            output_format,
+            color=colored(sys.stdout),
+            verb="lint",
+            root=root,
         )
         print_formatted(text, output_format)
     elif plain:

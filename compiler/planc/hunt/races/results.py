@@ -1,11 +1,14 @@
 """What the runs of `explore together` have tried and found in a hunt."""
 
+import os
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc.execution.runner.violation_classification import SAFETY
 from planc.hunt.findings.standing import Standing
+from planc_runtime.results.damage import Damage, damage_of
 from planc_runtime.results.failure_text import evidence_rows, row_lines
+from planc_runtime.results.findings import findings_of
 from planc_runtime.results.summary import (
     ExpectationSummary,
     ScenarioSummary,
@@ -22,6 +25,7 @@ class OverlapFinding(NamedTuple):
     standing: Standing
     lines: list[str]
     """The harm, and then what the user has said or can do about it."""
+    damage: Damage
 
 
 @dataclass
@@ -68,8 +72,14 @@ def _finding(result: ExpectationSummary, summary: ScenarioSummary, report: str) 
     lines = [f"{result.line}: {result.measured or result.text}"]
     if result.result == "xfailed" or summary.verdict is ScenarioVerdict.XFAILED:
         reason = result.known_bug or summary.known_bug
-        return OverlapFinding(Standing.KNOWN_BUG, [*lines, f"its reason: {reason}"])
+        return OverlapFinding(
+            Standing.KNOWN_BUG, [*lines, f"its reason: {reason}"], damage_of(result)
+        )
     if result.story is not None:
         lines += row_lines(evidence_rows(result.story))
     lines.append(f"replay: {result.data.get('replay', summary.replay)}")
-    return OverlapFinding(Standing.FINDING, [*lines, f"report: {report}"] if report else lines)
+    if report:
+        own = (e for e in findings_of(summary) if result in e.reported.checks)
+        links = (os.path.join(os.path.dirname(report), each.link(summary.plan)) for each in own)
+        lines.append(f"report: {next(links, report)}")
+    return OverlapFinding(Standing.FINDING, lines, damage_of(result))

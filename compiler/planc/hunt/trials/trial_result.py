@@ -24,6 +24,7 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk, with_fields
+from planc_runtime.results.damage import Damage, damage_of
 from planc_runtime.results.events import Event, read_events
 from planc_runtime.results.failed_starts import failed_to_start
 from planc_runtime.results.failure_points import Exploration
@@ -82,6 +83,8 @@ class TrialViolation:
     """Whether the run's process stopped responding, so that each replay would take as long."""
     has_only_missing_items: bool = False
     """Whether it is an `appears` in which nothing is wrong except that items have not arrived."""
+    damage: Damage = Damage.OUTAGE
+    """The default is that of a run that hangs, which has no stored result."""
 
     @property
     def key(self) -> ViolationKey:
@@ -377,6 +380,7 @@ def _violations(
                 node=each.data.get(NODE, ""),
                 is_unwatched=UNWATCHED in each.data,
                 has_only_missing_items=_has_only_missing_items(each),
+                damage=damage_of(each),
             )
         )
     return tuple(sorted(violations, key=lambda each: each.check in trial.base.inferred_checks))

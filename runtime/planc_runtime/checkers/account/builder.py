@@ -204,14 +204,16 @@ def _account(
         since = min(since, last_known_good(held, (first_missed or write).invoked))
     first = "" if wrong.f == "final_read" else ", the first wrong answer"
     is_bounded = witness.span is not None and witness.span[0] < witness.span[1]
+    last_right = Answer(data.describe(right, write), right.invoked, right.index) if right else None
     return replace(
         witness,
         call=request_text(write),
         found=[data.describe(wrong, write) + first],
-        last_right=Answer(data.describe(right, write), right.invoked) if right else None,
+        last_right=last_right,
         since=since,
         until=witness.until if is_bounded else wrong.completed,
         read_at=wrong.invoked,
+        read_index=wrong.index,
         is_loss=True,
     )
 
@@ -289,4 +291,5 @@ def _of_lost_message(history: History) -> Witness | None:
         call=request_text(put),
         found=[f"it was never delivered: {describe(drain)}"],
         read_at=drain.invoked,
+        read_index=drain.index,
     )

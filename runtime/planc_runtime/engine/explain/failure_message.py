@@ -6,9 +6,10 @@ import re
 from collections.abc import Iterator
 
 from planc_host.text_sanitizer import sanitize
-from planc_runtime.results.failure_text import failure_text, failures_of
 from planc_runtime.results.part_verdicts import part_results
+from planc_runtime.results.reported_stories import stories_of
 from planc_runtime.results.summary import ScenarioSummary
+lazy from planc_runtime.results.failure_text import failure_text
 
 _LOCATION_PREFIX = re.compile(r"\S+\.plan:\d+: ")
 
@@ -22,8 +23,9 @@ class ScenarioFailed(Exception):
 
 
 def headline(summary: ScenarioSummary) -> str:
-    """Return a one-line summary with the location and text of the first failure."""
-    for expectation in failures_of(summary):
+    """Return a one-line summary with the location and text of the worst failure."""
+    for reported in stories_of(summary):
+        expectation = reported.rounds[0]
         return sanitize(f"{expectation.line}: {expectation.text} ({expectation.measured})")
     return sanitize(_located(summary.because, summary))
 
@@ -40,7 +42,9 @@ def _lines(summary: ScenarioSummary) -> Iterator[str]:
     yield from lines[1:]
     yield ""
     yield f"scenario: {summary.title} ({summary.line})"
-    yield from (f"    {each.verdict}: {each.summary.title}" for each in part_results(summary))
+    for part in part_results(summary):
+        yield f"    {part.verdict}: {part.summary.title}"
+        yield from (f"        {line}" for line in part.doubt.splitlines()[:1])
     planted = f", with {summary.planted} planted" if summary.planted else ""
     control = f", under the control {summary.control}" if summary.control else ""
     run = f", in the {summary.run} run" if summary.run else ""

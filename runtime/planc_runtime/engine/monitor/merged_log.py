@@ -10,14 +10,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from planc_runtime.history.log_timestamps import LINE_TIMES, POLLED_TIMES, has_exact_times
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.fault_summary import FaultSummary
 
 NAME = "log.txt"
 NODE_FOLDER = "timed-logs"
-LINE_TIMES = "lines.jsonl"
-"""The temporary file with the exact time of each line, which is deleted after merging."""
-POLLED_TIMES = "arrivals.jsonl"
 MAX_POLLED_BYTES = 4 << 20
 """The number of bytes that are copied from the end of a real server's log."""
 
@@ -49,9 +47,7 @@ def write_merged_log(
 
     `names` has the display name of the node on each host. Files are named after hosts.
     """
-    is_exact = (folder / LINE_TIMES).exists()
-    output = list(_pieces(folder, LINE_TIMES if is_exact else POLLED_TIMES))
-    (folder / LINE_TIMES).unlink(missing_ok=True)
+    output = list(_pieces(folder, LINE_TIMES if has_exact_times(folder) else POLLED_TIMES))
     if not output:
         return
     hosts = dict.fromkeys(piece.host for piece in output)

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
-from planc_runtime.engine.monitor.merged_log import LINE_TIMES, write_merged_log
+from planc_runtime.engine.monitor.merged_log import write_merged_log
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
 from planc_runtime.engine.monitor.status_poller import Observer
@@ -14,6 +14,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
+from planc_runtime.history.log_timestamps import LINE_TIMES
 from planc_runtime.interfaces.backend import (
     RecordsMessages,
     TimestampsOutput,

@@ -5,6 +5,7 @@ import sys
 import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from contextvars import ContextVar
 from dataclasses import replace
 from pathlib import PurePosixPath
 from types import FrameType
@@ -42,6 +43,11 @@ lazy from planc_runtime.session.debugger import inspect_frame
 
 _MARK = re.compile(r'''\s+xfail\s*"(?:[^"\\]|\\.)*"''')
 """The mark in a quoted line. Trends and reports know a check by its text, with or without it."""
+
+LINE_LISTENERS: ContextVar[tuple[Callable[[SourceLocation | None], None], ...]] = ContextVar(
+    "planc_line_listeners", default=()
+)
+"""The lines beside a block run in other tasks, so its listener does not hear of them."""
 
 
 class Recorder:
@@ -163,8 +169,19 @@ class Recorder:
         self, location: SourceLocation | None, text: str, *, is_routine: bool = False
     ) -> None:
         line = str(self.config.line(location))
+        self.note_line(location)
         self.notes.results_before.setdefault(line, self.run_results.next_number)
         self.emit("step", line=line, text=text, is_routine=is_routine)
+
+    def note_line(self, location: SourceLocation | None) -> None:
+        """Tell the enclosing `within` blocks that a line begins."""
+        for listener in LINE_LISTENERS.get():
+            listener(location)
+
+    def note_due(self, location: SourceLocation | None) -> None:
+        """Record that the time of an `at` line has come."""
+        if location and (line := str(self.config.line(location))) not in self.description.came_due:
+            self.description.came_due.append(line)
 
     def emit_look(
         self, location: SourceLocation | None, text: str, *, is_routine: bool = False
@@ -184,6 +201,7 @@ class Recorder:
         self, phase: Phase, statement: SourceLocation | None, *, is_routine: bool = False
     ) -> Iterator[None]:
         """The time of a routine statement is counted, but the statement is not displayed."""
+        self.note_line(statement)
         if is_routine and not self.quiet:
             stopwatch.announce(phase)
             yield

@@ -72,6 +72,7 @@ class Description:
     logged_with_error: list[str] = field(default_factory=list)
     stacks: list[str] = field(default_factory=list)
     not_executed: list[OmissionSummary] = field(default_factory=list)
+    came_due: list[str] = field(default_factory=list)
     not_reached: list[StatementSummary] = field(default_factory=list)
     clean_up: list[CleanUpSummary] = field(default_factory=list)
     replay: str = ""

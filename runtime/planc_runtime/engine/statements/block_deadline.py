@@ -15,11 +15,13 @@ from dataclasses import dataclass, field
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.start_report import describe_start
 from planc_runtime.engine.probes.readiness import PAUSE
+from planc_runtime.engine.statements.line_times import LineTimes
 from planc_runtime.engine.statements.starting_nodes import StartingNodes, is_kept_down
 from planc_runtime.errors import CannotRun, Inconclusive, Overloaded, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import DEADLINES
 from planc_runtime.faults.fault_target import FaultTarget
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.plan.statements.rules import ROUNDING, TimeBound
 from planc_vocabulary.faults import FREEZING, HEALED_BY_START
 
@@ -36,7 +38,9 @@ class BlockDeadline:
     location: SourceLocation | None
     is_alone: bool
     """False if other lines or a load run beside the block."""
+    line_of: Callable[[SourceLocation], PlanLine]
     _time: TimeBound = field(init=False)
+    _lines: LineTimes = field(init=False)
     _is_open: bool = True
     _faults: list[asyncio.Task[None]] = field(default_factory=list)
     """The faults beside its lines that have yet to start a node."""
@@ -48,6 +52,7 @@ class BlockDeadline:
 
     def __post_init__(self) -> None:
         self._time = TimeBound(self.seconds, self.now)
+        self._lines = LineTimes(self.now)
         self._earlier_exits = set(self._exits())
 
     @property
@@ -76,7 +81,7 @@ class BlockDeadline:
         try:
             async with asyncio.timeout(self.seconds + ROUNDING) as limit:
                 with self._hearing_of_starts():
-                    with DEADLINES.set((*DEADLINES.get(), self)):
+                    with DEADLINES.set((*DEADLINES.get(), self)), self._lines.measuring():
                         yield
                     has_run_lines = True
                     await self._wait_for_nodes()
@@ -148,7 +153,13 @@ class BlockDeadline:
             return Inconclusive(
                 f"{missed}, but something beside the block may have caused the start"
             )
-        return StepFailed(missed, help=self._advice(unready[0]) if unready else "")
+        return StepFailed(missed, help=self._advice(unready[0]) if unready else self._slow_line())
+
+    def _slow_line(self) -> str:
+        if (slowest := self._lines.slowest()) is None:
+            return ""
+        line = self.line_of(slowest[0])
+        return f"the slowest line took {slowest[1]:.3g} s of that: {line}  {line.text}"
 
     def _hit_by(self, node: ClusterNode) -> str:
         """Return a fault that has ended or paused a node since the block started it."""

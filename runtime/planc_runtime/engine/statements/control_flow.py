@@ -152,7 +152,13 @@ class ControlFlow:
         seconds = await self._deadline(within)
         explain_delay = self.conditions.extender.overload.explain_delay
         deadline = BlockDeadline(
-            self.steps.starting, self.context.now, explain_delay, seconds, location, is_alone
+            self.steps.starting,
+            self.context.now,
+            explain_delay,
+            seconds,
+            location,
+            is_alone,
+            self.recorder.config.line,
         )
         async with deadline.enforced():
             yield

@@ -154,9 +154,11 @@ class Interpreter:
         until: Any = None,
         xfail: str = "",
     ) -> AbstractAsyncContextManager[Block]:
+        self._recorder.note_line(caller_location())
         return self._blocks.block(workloads, seconds, rate, until, marked(caller_location(), xfail))
 
     def over(self, seconds: Any) -> AbstractAsyncContextManager[Block]:
+        self._recorder.note_line(caller_location())
         return self._blocks.block((), seconds, None)
 
     def part(self, title: str) -> AbstractAsyncContextManager[None]:

@@ -55,10 +55,12 @@ class Block:
         self.planned: list[tuple[float, tuple[Action, ...]]] = []
         self.places: list[Place] = []
         """One for each entry of `planned`."""
+        self.at_lines: dict[Place, SourceLocation] = {}
         self.conditions: list[tuple[Any, bool, SourceLocation]] = []
 
     def at(self, seconds: Any, *actions: Action) -> None:
         self._add(number(seconds, self._context.scope()), actions, has_at=True)
+        self.at_lines[self.places[-1]] = caller_location()
 
     def do(self, *actions: Action) -> None:
         self._add(0.0, actions, has_at=False)
@@ -116,8 +118,10 @@ class BlockTasks:
         actions: Sequence[Action],
         entries: Sequence[StatementOccurrence],
         place: Place | None,
+        at_line: SourceLocation | None,
     ) -> None:
         await self.injector.wait_before(actions, begin)
+        self._recorder.note_due(at_line)
         outer = PLACE.get()
         PLACE.set(place)
         try:
@@ -134,10 +138,16 @@ class BlockTasks:
         self._done += 1
         self._progress.set()
 
-    def start(self, begin: float, actions: Sequence[Action], place: Place | None) -> None:
+    def start(
+        self,
+        begin: float,
+        actions: Sequence[Action],
+        place: Place | None,
+        at_line: SourceLocation | None,
+    ) -> None:
         """Execute some actions after `begin` seconds, beside the other statements."""
         entries = [self.injector.plan(action) for action in actions]
-        self.injector.branch(self.spawn, self.at(begin, actions, entries, place), *actions)
+        self.injector.branch(self.spawn, self.at(begin, actions, entries, place, at_line), *actions)
 
     def schedule(self, offset: float, statement: At) -> None:
         elapsed, text = self._elapsed(), f"at {offset:g}s"
@@ -150,7 +160,7 @@ class BlockTasks:
         self._scheduled += 1
         if (place := PLACE.get()) is not None:
             place = Place(place.line, has_at=True, nested_at=self._scheduled)
-        self.start(max(0.0, offset - elapsed), statement.actions, place)
+        self.start(max(0.0, offset - elapsed), statement.actions, place, statement.location)
 
     def note_check(self, location: SourceLocation | None, first_result: int, now: float) -> None:
         self._early_checks.note_check(location, first_result, self._scheduled, now)
@@ -354,7 +364,7 @@ class BlockRunner:
                 for (begin, actions), place in placed:
                     if is_early((begin, actions)):
                         entries = list(map(running.injector.plan, actions))
-                        await running.at(begin, actions, entries, place)
+                        await running.at(begin, actions, entries, place, block.at_lines.get(place))
                 ended = asyncio.Event()
                 commands = [group.create_task(each.drive(ended)) for each in suites]
                 unwatched = monitors
@@ -382,7 +392,7 @@ class BlockRunner:
                     running.watch(monitor.watch())
                 for (begin, actions), place in placed:
                     if not is_early((begin, actions)):
-                        running.start(begin, actions, place)
+                        running.start(begin, actions, place, block.at_lines.get(place))
                 loads = loads or drive(None)
                 if workloads and self.proof.watches(block.planned):
                     running.watch(self.proof.watch())

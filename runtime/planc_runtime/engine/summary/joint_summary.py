@@ -11,7 +11,7 @@ from planc_runtime.engine.state.run_notes import UNMEASURED, RunNotes
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.verdict_text import explain_results
 from planc_runtime.history.verdict import Result
-from planc_runtime.results.failure_text import failures_of
+from planc_runtime.results.reported_stories import failures_of
 from planc_runtime.results.summary import (
     ExpectationSummary,
     OtherRun,

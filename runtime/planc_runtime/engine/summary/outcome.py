@@ -12,7 +12,6 @@ from planc_runtime.engine.explain.http_warnings import status_remarks
 from planc_runtime.engine.judge.idle_faults import ineffective_faults
 from planc_runtime.engine.judge.rejected_load import rejected_workloads
 from planc_runtime.engine.loads.operation_proof import OperationProof
-from planc_runtime.engine.monitor.merged_log import LINE_TIMES, POLLED_TIMES
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.topology import Topology
@@ -32,7 +31,7 @@ from planc_runtime.engine.summary.load_errors import (
 )
 from planc_runtime.engine.summary.verdict_text import refusal
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
+from planc_runtime.history.log_timestamps import LogSizes, read_log_times
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.backend import (
     HasRemarks,
@@ -67,7 +66,9 @@ lazy from planc_runtime.engine.nodes.start_report import describe_early_exit
 lazy from planc_runtime.engine.summary.early_endings import record_skip
 lazy from planc_runtime.engine.summary.leftover_data import began_with_data
 lazy from planc_runtime.engine.watches.replaced_pods import untested_replacements
-lazy from planc_runtime.results.failure_text import LISTED, by_statement, failure_text, failures_of
+lazy from planc_runtime.results.damage import damage_of
+lazy from planc_runtime.results.failure_text import LISTED, failure_text
+lazy from planc_runtime.results.reported_stories import by_statement, failures_of
 
 _EXPLAINED = 3
 """The number of violations for which the logs are searched."""
@@ -193,7 +194,7 @@ class ScenarioOutcome:
         # Beside a failure, an undecided check needs no logs.
         found = failures_of(summary)
         failed = [each for each in found if each.result is found[0].result]
-        times = read_arrivals(folder / LINE_TIMES) or read_arrivals(folder / POLLED_TIMES)
+        times = read_log_times(folder)
         logs = [
             Log(node.display_name, node.save_log(), times.get(node.log_path.name, LogSizes()))
             for node in self.topology.nodes()
@@ -232,7 +233,9 @@ class ScenarioOutcome:
             id(e): each.number for e, each in zip(summary.expectations, findings, strict=True)
         }
         numbers = [number_of[id(each)] for each in failed]
-        first_ones = [number_of[id(first)] for first, *_ in by_statement(failed)[:LISTED]]
+        firsts = [first for first, *_ in by_statement(failed)]
+        worst = {id(e) for e in sorted(firsts, key=lambda each: damage_of(each).rank)[:LISTED]}
+        first_ones = [number_of[id(each)] for each in firsts if id(each) in worst]
 
         def reported(wanted: Sequence[int]) -> list[ExpectationSummary]:
             """Return some failures with the accounts so far, on which the next ones build."""

@@ -9,7 +9,7 @@ const NAME_LETTER = 8;
 const NAME_MARGIN = 16;
 const VERSION_COLOURS = 4;
 const FAMILIES = ["process", "network", "clock", "disk", "resource", "honesty"];
-const GRAVITY = ["step", "passed", "xfailed", "mark", "inconclusive", "failed"];
+const GRAVITY = ["step", "passed", "xfailed", "mark", "inconclusive", "failed", "finding"];
 
 function gravity(moment) {
   return GRAVITY.indexOf(moment.kind);
@@ -119,8 +119,8 @@ class Lanes {
       .filter(({ x, kind }) => kind !== "workload" && x >= view.left - 2 && x <= right + 2)
       .sort((a, b) => gravity(b) - gravity(a));
     const labels = [];
-    for (const { x, kind, text } of shown.filter((moment) => gravity(moment) >= GRAVITY.indexOf("mark"))) {
-      const words = shorten(kind === "mark" ? text : kind, 130);
+    for (const { x, kind, text, finding } of shown.filter((moment) => gravity(moment) >= GRAVITY.indexOf("mark"))) {
+      const words = shorten(kind === "mark" ? text : finding ?? kind, 130);
       const wide = words.length * 7.2;
       const isBefore = x + 4 + wide > right;
       const from = isBefore ? x - 4 - wide : x + 4;

@@ -1,7 +1,6 @@
 // Log viewer next to the timeline. Only the visible lines are in the document, so a log with
 // thousands of lines costs no more than one with fifty.
 
-const LINE = 19;
 const SPARE = 8;
 const CONTEXT = 3;
 
@@ -38,6 +37,11 @@ class Logs {
       const row = event.target.closest("[data-line]");
       if (row && !String(getSelection())) this.choose(this.lines[Number(row.dataset.line)]);
     });
+  }
+
+  // The style sheet gives a line more room on a narrow screen, where it wraps.
+  lineHeight() {
+    return parseFloat(getComputedStyle(this.rows).getPropertyValue("--line-height"));
   }
 
   key(event) {
@@ -78,7 +82,8 @@ class Logs {
   showSelection() {
     const { place, side } = this.current();
     const { scrollTop, clientHeight } = this.box;
-    const top = side === "on" ? clamp(scrollTop, (place + 1) * LINE - clientHeight, place * LINE) : (place - CONTEXT) * LINE;
+    const height = this.lineHeight();
+    const top = side === "on" ? clamp(scrollTop, (place + 1) * height - clientHeight, place * height) : (place - CONTEXT) * height;
     if (side) this.box.scrollTop = top;
     this.draw();
   }
@@ -90,14 +95,15 @@ class Logs {
       && (!wanted || line.text.toLowerCase().includes(wanted)));
     const logged = this.shown.filter((line) => line.node >= 0).length;
     this.found.textContent = `${count(logged)} line${logged === 1 ? "" : "s"}`;
-    this.rows.style.height = `${Math.max(this.shown.length, 1) * LINE}px`;
-    this.box.scrollTop = (this.current().place - CONTEXT) * LINE;
+    this.rows.style.setProperty("--lines", Math.max(this.shown.length, 1));
+    this.box.scrollTop = (this.current().place - CONTEXT) * this.lineHeight();
     this.draw();
   }
 
   draw() {
-    const first = Math.max(0, Math.floor(this.box.scrollTop / LINE) - SPARE);
-    const last = Math.min(this.shown.length, Math.ceil((this.box.scrollTop + this.box.clientHeight) / LINE) + SPARE);
+    const height = this.lineHeight();
+    const first = Math.max(0, Math.floor(this.box.scrollTop / height) - SPARE);
+    const last = Math.min(this.shown.length, Math.ceil((this.box.scrollTop + this.box.clientHeight) / height) + SPARE);
     const made = [];
     const { place, side } = this.current();
     for (let n = first; n < last; n++) made.push(this.row(this.shown[n], n, n === place ? side : ""));
@@ -113,7 +119,7 @@ class Logs {
     html("span", { class: "at" }, line.time === null ? "" : line.time.toFixed(3)),
     html("span", { class: "who" }, this.nodes[line.node] ?? ""),
     html("span", { class: "text" }, line.text));
-    made.style.top = `${n * LINE}px`;
+    made.style.setProperty("--place", n);
     return made;
   }
 }

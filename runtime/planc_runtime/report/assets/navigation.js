@@ -1,4 +1,5 @@
-// Navigation within a page: its address names a scenario, and Back returns to the same place.
+// Navigation within a page: its address names a scenario or a finding, and Back returns to the
+// same place.
 //
 // The browser cannot restore a place by itself, because that depends on the sections that were
 // expanded, and on timelines that are drawn only after the page has loaded.
@@ -52,8 +53,11 @@ class Navigation {
     const target = id && (document.getElementById(id) || document.getElementById(location.hash.slice(1)));
     const scenario = target && target.closest("details.scenario");
     if (scenario) scenario.open = true;
+    const finding = target && target.closest("details.found");
+    if (finding) finding.open = true;
     await this.drawn();
-    if (target) (scenario || target).scrollIntoView();
+    if (scenario) this.scenarios.get(scenario).selectFinding(target.dataset.id);
+    if (target) (finding || scenario || target).scrollIntoView();
   }
 
   drawn() {

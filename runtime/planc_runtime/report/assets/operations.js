@@ -50,7 +50,7 @@ class Operations {
 
   range(view) {
     const slack = view.span * 0.004;
-    return [firstAt(this.all.due, view.from - slack), firstAt(this.all.due, view.to + slack)];
+    return [firstAt(this.all.sent, view.from - slack), firstAt(this.all.sent, view.to + slack)];
   }
 
   draw(view, colours, width, selected) {
@@ -94,7 +94,7 @@ class Operations {
     if (this.all.complete) {
       const [first, last] = this.range(view);
       for (let i = first; i < last; i++) {
-        const place = Math.floor((this.all.due[i] - view.from) / width);
+        const place = Math.floor((this.all.sent[i] - view.from) / width);
         const counted = !this.all.kind[i] || this.all.kind[i] === "flow";
         if (counted && place >= 0 && place < number) counts[this.all.outcome[i]][place] += 1;
       }
@@ -164,7 +164,7 @@ class Operations {
     for (let i = first; i < last; i++) {
       const outcome = this.all.outcome[i];
       if (outcome === 0 && !sparse) continue;
-      const x = view.x(this.all.due[i]);
+      const x = view.x(this.all.sent[i]);
       const y = this.yOf(i);
       if (!sparse) {
         const place = (Math.round(y / APART) * across + Math.max(0, Math.round(x / APART))) * OUTCOMES.length + outcome;
@@ -183,7 +183,7 @@ class Operations {
     const counts = new Uint16Array(width * height);
     for (let i = first; i < last; i++) {
       if (this.all.outcome[i] !== 0) continue;
-      const x = Math.round((view.x(this.all.due[i]) - view.left) * ratio);
+      const x = Math.round((view.x(this.all.sent[i]) - view.left) * ratio);
       const y = Math.round((this.yOf(i) - this.top) * ratio);
       if (x >= 0 && x < width - 1 && y >= 0 && y < height - 1) {
         const place = y * width + x;
@@ -276,7 +276,7 @@ class Operations {
 
   drawMarked(context, view, colours, selected) {
     const ring = (i, colour, radius) => {
-      const x = view.x(this.all.due[i]);
+      const x = view.x(this.all.sent[i]);
       const y = this.yOf(i);
       context.strokeStyle = colour;
       context.lineWidth = 2;
@@ -301,7 +301,7 @@ class Operations {
     if (selected !== undefined) {
       const [x, y] = ring(selected, colours.cursor, 6);
       const end = this.all.took[selected] < 0 ? view.left + view.width
-        : view.x(this.all.due[selected] + this.all.took[selected]);
+        : view.x(this.all.sent[selected] - this.all.lag[selected] + this.all.took[selected]);
       context.beginPath();
       context.moveTo(x, y);
       context.lineTo(Math.max(end, x + 1), y);
@@ -312,12 +312,12 @@ class Operations {
 
   // Return the nearest operation within reach, preferring the marked ones.
   near(view, x, y, reach = 14) {
-    const first = firstAt(this.all.due, view.time(x - reach));
-    const last = firstAt(this.all.due, view.time(x + reach));
+    const first = firstAt(this.all.sent, view.time(x - reach));
+    const last = firstAt(this.all.sent, view.time(x + reach));
     let best = null;
     let least = reach * reach;
     for (let i = first; i < last; i++) {
-      const dx = view.x(this.all.due[i]) - x;
+      const dx = view.x(this.all.sent[i]) - x;
       const dy = this.yOf(i) - y;
       const far = (dx * dx + dy * dy) * (this.marks.has(this.all.index[i]) ? 0.3 : 1);
       if (far < least) { least = far; best = i; }
@@ -326,13 +326,20 @@ class Operations {
   }
 
   described(i) {
-    return { ...operationText(this.all, i), marks: this.marks.get(this.all.index[i]) ?? [] };
+    const operation = operationText(this.all, i);
+    return { ...operation, marks: this.marks.get(operation.index) ?? [], sample: this.sampleOf(operation) };
   }
 
-  // Return the marked operation that was sent at a time, if any. Its columns are each rounded.
-  markedAt(time) {
-    return Array.from(this.marks.keys(), (index) => this.all.places.get(index))
-      .find((i) => Math.abs(this.all.due[i] + this.all.lag[i] - time) < 2 / MICRO);
+  // The history has no responses. A run keeps that of the first error of each kind.
+  sampleOf({ index, call, answer, outcome }) {
+    const alike = this.data.samples.filter((each) => call.startsWith(`${each.name}(`) && each.error === answer);
+    return outcome === "ok" ? undefined : alike.find((each) => each.index === index) ?? alike[0];
+  }
+
+  // Return the place of an operation. Earlier releases stored only its time, and not its index.
+  placeOf(index, time) {
+    return this.all.places.get(index) ?? Array.from(this.marks.keys(), (marked) => this.all.places.get(marked))
+      .find((i) => Math.abs(this.all.sent[i] - time) < 2 / MICRO);
   }
 
   // Return the next operation in a direction that is marked or was not ok.

@@ -1,10 +1,11 @@
 // One scenario on the page. It is rendered when first opened.
 //
 // It holds the selection, which is null or a time with what was chosen there: the place of an
-// operation, the number of a log line, a fault, a node's segment or a step. The timeline, the
-// inspector, the logs and the messages only show it, and change it only through `select`.
+// operation, the number of a log line, a fault, a node's segment, a step or a finding. The
+// timeline, the inspector, the logs and the messages only show it, and change it through `select`.
 
 const BELOW_LOG_LINE = 60;
+const POLLED_TIMES = "A line has the time at which planc first saw it, so it was written a little earlier.";
 
 class Scenario {
   constructor(element) {
@@ -35,6 +36,7 @@ class Scenario {
     const logs = this.element.querySelector(".logs");
     if (this.data.logs.some((log) => log.lines.length)) {
       this.logs = new Logs(logs, this.data.logs, this.data.faults, () => this.selection, select);
+      if (!this.data.has_exact_log_times) logs.append(html("p", { class: "soft empty" }, POLLED_TIMES));
     } else {
       logs.classList.add("none");
       logs.replaceChildren(html("p", { class: "soft empty" }, "The nodes wrote nothing to their logs."));
@@ -45,12 +47,18 @@ class Scenario {
     this.select(this.opening());
   }
 
-  // A scenario opens at its first failure or, without one, at its first fault.
+  // A scenario opens at its worst finding, else at any other failure, else at its first fault.
   opening() {
-    const { failed_at: time, faults: [fault] } = this.data;
-    const isFailure = this.element.classList.contains("failed");
-    if (time !== null) return { time, place: this.timeline.operations.markedAt(time), isFailure };
+    const { failed_at: time, faults: [fault], moments } = this.data;
+    const worst = moments.find((each) => each.finding);
+    if (worst) return this.timeline.atFinding(worst.finding);
+    if (time !== null) return { time, place: this.timeline.operations.placeOf(undefined, time) };
     return fault ? { time: fault.start, fault } : null;
+  }
+
+  selectFinding(id) {
+    const selection = this.timeline?.atFinding(id);
+    if (selection) this.select(selection);
   }
 
   place() {
@@ -90,9 +98,9 @@ class Scenario {
   }
 
   described(selection) {
-    const { time, line, isFailure } = selection;
+    const { time, line, moment } = selection;
     return [
-      html("h4", {}, `At ${time.toFixed(3)} s${isFailure ? ", the first failure" : ""}`),
+      html("h4", {}, `At ${time.toFixed(3)} s${moment?.finding ? `, finding ${moment.finding}` : ""}`),
       ...(line === undefined ? this.timeline.details(selection) : this.logs.details(line)),
       ...this.meanwhile(time),
     ];
@@ -108,7 +116,7 @@ class Scenario {
     const faults = this.data.faults
       .filter((fault) => fault.start <= time && time <= fault.until)
       .map((fault) => row("active fault", fault.label));
-    return lanes.length || faults.length ? [html("h5", {}, "at this time"), ...faults, ...lanes] : [];
+    return lanes.length || faults.length ? [html("h5", {}, "at this time, with the roles of the last poll"), ...faults, ...lanes] : [];
   }
 
   // Scroll a diagram that is wider than the window to its culprit.
@@ -130,10 +138,10 @@ class Scenario {
   }
 
   // Go to a step of the failure's diagram. One with several faults leads to the first.
-  showStep(time, isFault) {
+  showStep(time, index, isFault) {
     const fault = isFault && this.data.faults.find((each) => Math.abs(each.start - time) < 2 / MICRO);
     if (fault) this.timeline.showFault(fault);
-    else this.select({ time, place: this.timeline.operations.markedAt(time) });
+    else this.select({ time, place: this.timeline.operations.placeOf(index, time) });
   }
 
   bind() {
@@ -160,7 +168,14 @@ class Scenario {
       pressable(bar, () => this.timeline.showOperation(Number(bar.dataset.operation)));
     }
     for (const step of this.element.querySelectorAll(".conflict [data-start]")) {
-      pressable(step, () => this.showStep(Number(step.dataset.start), step.matches(".is-fault *")));
+      pressable(step, () => this.showStep(Number(step.dataset.start), Number(step.dataset.index), step.matches(".is-fault *")));
+    }
+    for (const button of this.element.querySelectorAll("button[data-finding]")) {
+      button.hidden = false;
+      button.addEventListener("click", () => {
+        this.selectFinding(button.dataset.finding);
+        this.reveal();
+      });
     }
     for (const row of this.element.querySelectorAll("[data-fault]")) {
       pressable(row, () => this.timeline.showFault(this.data.faults[Number(row.dataset.fault)]));

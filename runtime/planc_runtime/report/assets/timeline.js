@@ -98,8 +98,8 @@ class Timeline {
   }
 
   inShort(place) {
-    const { call, outcome, due, marks } = this.operations.described(place);
-    return [`${call}: ${outcome}, due at ${due.toFixed(3)} s`, ...marks].join("; ");
+    const { call, outcome, sent, marks } = this.operations.described(place);
+    return [`${call}: ${outcome}, sent at ${sent.toFixed(3)} s`, ...marks].join("; ");
   }
 
   details(what) {
@@ -197,10 +197,10 @@ class Timeline {
       "+": () => this.zoom(0.5), "=": () => this.zoom(0.5), "-": () => this.zoom(2), 0: all,
       n: () => this.step(1), p: () => this.step(-1),
       Escape: () => this.select(null),
-      ...(event.target.closest(".lines, .scroll") ? {} : moves),
+      ...(event.target.closest(".lines, .scroll, select") ? {} : moves),
     };
     const act = acts[event.key];
-    if (!act || event.ctrlKey || event.metaKey || event.altKey || event.target.matches("input, select")) return;
+    if (!act || event.ctrlKey || event.metaKey || event.altKey || event.target.matches("input")) return;
     event.preventDefault();
     act();
     this.draw();
@@ -214,24 +214,30 @@ class Timeline {
 
   step(direction) {
     const { place, time = direction > 0 ? this.view.from : this.view.to } = this.selection() ?? {};
-    const from = place ?? firstAt(this.operations.all.due, time) - (direction > 0 ? 1 : 0);
+    const from = place ?? firstAt(this.operations.all.sent, time) - (direction > 0 ? 1 : 0);
     const next = this.operations.notable(from, direction);
     if (next !== null) this.selectOperation(next);
     else this.status.textContent = `no ${direction > 0 ? "later" : "earlier"} operation is marked or was not ok`;
   }
 
   selectOperation(place) {
-    this.select({ time: this.operations.all.due[place], place });
+    this.select({ time: this.operations.all.sent[place], place });
   }
 
   // Called when the user selects a bar in a counterexample.
   showOperation(index) {
     const place = this.operations.all.places.get(index);
     if (place === undefined) return;
-    const due = this.operations.all.due[place];
+    const sent = this.operations.all.sent[place];
     const span = Math.min(this.view.length, Math.max(1, this.view.length / 20));
-    this.view.show(due - span / 2, due + span / 2);
+    this.view.show(sent - span / 2, sent + span / 2);
     this.selectOperation(place);
+  }
+
+  // Return the selection of a finding, or null if it has no time in this run.
+  atFinding(id) {
+    const moment = this.data.moments.find((each) => each.finding === id);
+    return moment ? { time: moment.at, place: this.operations.placeOf(moment.operation, moment.at), moment } : null;
   }
 
   showFault(fault) {
@@ -286,6 +292,7 @@ class Timeline {
     if (x < this.view.left) return;
     const found = this.under(x, y);
     if (found?.place !== undefined) this.selectOperation(found.place);
+    else if (found?.moment?.finding) this.select(this.atFinding(found.moment.finding));
     else this.select({ ...found, time: found?.moment?.at ?? clamp(this.view.time(x), 0, this.view.length) });
   }
 
@@ -349,6 +356,11 @@ function row(name, text, kind = "") {
   return html("div", { class: `row ${kind}` }, html("span", {}, name), html("span", {}, text));
 }
 
+function sampleRow({ index, sample }) {
+  const origin = sample.index === index ? "" : ` (that of operation ${sample.index}, which had the same error)`;
+  return row("response", sample.response + origin);
+}
+
 // Return the details of an item as rows for the tooltip and the inspector.
 function details({ operation, fault, lane, segment, version, moment }) {
   if (operation) {
@@ -357,15 +369,16 @@ function details({ operation, fault, lane, segment, version, moment }) {
       ...operation.marks.map((why) => row("marked", why, "marked")),
       row("outcome", operation.outcome, operation.outcome),
       row(operation.outcome === "ok" ? RESULT_LABELS[operation.kind] || "result" : "error", operation.answer),
+      ...(operation.sample ? [sampleRow(operation)] : []),
       ...(operation.flow ? [row("in flow", `${operation.flow.call}: ${operation.flow.outcome}`, operation.flow.outcome)] : []),
       ...(STREAM_EVENTS[operation.kind] ? [row("stream", STREAM_EVENTS[operation.kind])] : []),
       row("client", operation.who),
       row("latency", operation.took === null ? "no response" : words(operation.took)),
-      ...(operation.lag > 1e-6 ? [row("sent late", words(operation.lag))] : []),
-      row("due", `${operation.due.toFixed(6)} s`),
+      row("sent", `${operation.sent.toFixed(6)} s`),
+      ...(operation.lag > 1e-6 ? [row("waited", `${words(operation.lag)} before that, which the latency includes`)] : []),
       row("index", `${operation.index}${operation.workload ? ` of ${operation.workload}` : ""}`),
       ...(operation.requests.length ? [html("h5", {}, "requests")] : []),
-      ...operation.requests.map((each) => row(`+${words(each.due - operation.due)}`,
+      ...operation.requests.map((each) => row(`+${words(each.sent - operation.sent)}`,
         `${each.call} → ${each.answer} (${each.took === null ? "no response" : words(each.took)})`, each.outcome)),
     ];
   }
@@ -393,7 +406,7 @@ function details({ operation, fault, lane, segment, version, moment }) {
   if (moment) {
     return [
       html("div", { class: `head ${moment.kind}` }, moment.text),
-      row(moment.kind, `${moment.line} at ${moment.at.toFixed(3)} s`),
+      row(moment.kind, `${moment.finding ? `${moment.finding}, ` : ""}${moment.line} at ${moment.at.toFixed(3)} s`),
     ];
   }
   return [];

@@ -7,7 +7,8 @@ from typing import Any
 
 from planc_runtime.backend_support.local_storage import LocalLog
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
-from planc_runtime.engine.monitor.merged_log import LINE_TIMES, write_merged_log
+from planc_runtime.engine.monitor.merged_log import write_merged_log
+from planc_runtime.history.log_timestamps import LINE_TIMES
 from planc_runtime.interfaces.node import Placement
 
 

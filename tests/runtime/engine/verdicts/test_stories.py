@@ -9,7 +9,8 @@ from planc_runtime.clients.http.request import HttpRequest
 from planc_runtime.clients.request_text import credentials_among
 from planc_runtime.history.verdict import Result
 from planc_runtime.report.plain_text import describe
-from planc_runtime.results.failure_text import failure_lines, failure_text, stories_of
+from planc_runtime.results.failure_text import failure_lines, failure_text
+from planc_runtime.results.reported_stories import stories_of
 from planc_runtime.results.story_builder import story_of
 from planc_runtime.results.summary import ScenarioVerdict
 from support.running import ran

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from importlib import import_module
+from pathlib import Path
 from typing import cast
 
 from planc.source import SourceFile
@@ -26,6 +27,8 @@ class RenderContext:
     color: bool = False
     command: str = "planc diff --against main"
     """The command that makes this comparison."""
+    root: Path | None = None
+    """The project of the current revision."""
 
 
 Renderer = Callable[[Comparison, RenderContext], str]

@@ -24,7 +24,7 @@ CODES = {
 
 def render(comparison: Comparison, context: RenderContext, output_format: str) -> str:
     found = Diagnostics(to_diagnostics(comparison, context))
-    return show(found, context.sources, output_format, verb="diff")
+    return show(found, context.sources, output_format, verb="diff", root=context.root)
 
 
 def to_diagnostics(comparison: Comparison, context: RenderContext) -> Iterator[Diagnostic]:

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from planc_runtime.backend_support import fault_effect_reports
 from planc_runtime.backends.sim.networking.network import Network
-from planc_runtime.backends.sim.networking.network_link import Link
+from planc_runtime.backends.sim.networking.network_link import BESIDES_SENT, Link
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_vocabulary.phrases import join_words, plural
@@ -52,6 +52,8 @@ def impair_links(
     def undo() -> Evidence:
         network.remove_rule(pairs, rule, ports)
         counts = dict(_counts(network.used_links(pairs), ports) - before)
+        if besides := counts.pop(BESIDES_SENT, 0):
+            counts["sent"] = counts.get("sent", 0) + besides
         healed = installed(f"{where} healed at {network.loop.now:.3f} s; {_fate(counts)}", **counts)
         effect = fault_effect_reports.link_effect(rule, where, {**counts, "reset": reset})
         return replace(healed, effect=effect)

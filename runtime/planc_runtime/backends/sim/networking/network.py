@@ -7,7 +7,12 @@ from typing import Any
 
 from planc_runtime.backends.sim.host import Host, is_loopback
 from planc_runtime.backends.sim.networking.message_log import MessageLog
-from planc_runtime.backends.sim.networking.network_link import Link, StalledSegments, next_attempt
+from planc_runtime.backends.sim.networking.network_link import (
+    BESIDES_SENT,
+    Link,
+    StalledSegments,
+    next_attempt,
+)
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_runtime.interfaces.name_table import NameTable
 lazy from planc_runtime.backends.sim.networking.tcp_transport import StreamTransport
@@ -176,6 +181,7 @@ class Network:
         for timer in self.loop.rearrange(due):
             transport: Any = timer.call.__self__  # type: ignore[attr-defined]
             transport.incoming.lose()
+            transport.incoming.counts[BESIDES_SENT] += 1
             transport.withdrawn(timer)
 
     def connections(self, links: Iterable[Link]) -> list[StreamTransport]:

@@ -28,6 +28,9 @@ SEGMENT = 1460
 LOOPBACK_LATENCY = (0.000_02, 0.000_05)
 LAN_LATENCY = (0.000_2, 0.001)
 """Minimum and maximum latency in seconds, within a host and between hosts of one data centre."""
+BESIDES_SENT = "besides sent"
+"""The count of the packets that a fault has met, but that "sent" has not counted during it: those
+already in flight, the further frames of a segment, retransmissions and copies."""
 
 
 @dataclass(slots=True)
@@ -51,7 +54,7 @@ class Link:
         """
         self.counts: Counter[str] = Counter()
         """Packet counts (sent, cut off, dropped, delayed, held up, duplicated, reordered,
-        corrupted), and the number of refused connections.
+        corrupted), and the number of refused connections. See also `BESIDES_SENT`.
         """
         self.stalled: dict[Any, StalledSegments] = {}
         self.lanes: dict[tuple[int, int], Link] = {}
@@ -170,11 +173,13 @@ class Link:
     def _repetitions(self, frames: int) -> float:
         """Return the seconds that exponential back-off adds until all frames have arrived."""
         seconds, timeout = 0.0, min(RTO, self.longest)
+        self.counts[BESIDES_SENT] += frames - 1
         while True:
             frames = sum(self.random.random() < self.lost for _ in range(frames))
             if not frames:
                 return seconds
             self.lose(frames)
+            self.counts[BESIDES_SENT] += frames
             seconds += timeout
             timeout = min(timeout * 2, self.longest)
 
@@ -197,8 +202,9 @@ class Link:
             if self.rule.cut:
                 self.lose()
             return []
-        arrivals = []
-        for _ in range(2 if self._hit("duplicated", self.rule.duplicate) else 1):
+        arrivals, is_duplicated = [], self._hit("duplicated", self.rule.duplicate)
+        self.counts[BESIDES_SENT] += is_duplicated
+        for _ in range(1 + is_duplicated):
             seconds = self.latency(now, len(data))
             if self._hit("reordered", self.rule.reorder):
                 seconds += self.random.uniform(1.0, 4.0) * (self._least + self._spread)

@@ -1,0 +1,1 @@
+"""The edits with which `planc accept` turns the findings of a run into known bugs."""
