@@ -88,7 +88,7 @@ EXTENSIONS = (
     _extension(
         "disk and resource faults",
         "faults",
-        "bits cpu disk exhaust files fill flip fsync names throttle truncate",
+        "bits cpu disk exhaust files fill flip fsync names reads throttle truncate",
     ),
     _extension("clock faults", "faults", "drift jump skew"),
     _extension(

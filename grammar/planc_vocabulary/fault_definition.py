@@ -63,6 +63,9 @@ class Calls(Flag):
     SYNCS = auto()
     CHANGES = auto()
     """Writes, changes of names, and queries of the free space."""
+    OPENS = auto()
+    """Each opening of a file for writing, even if it neither creates nor truncates."""
+    READS = auto()
     REQUESTS = auto()
     """The requests for the resource that the fault limits."""
     FILES = SYNCS | CHANGES

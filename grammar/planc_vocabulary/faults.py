@@ -48,6 +48,9 @@ _VDSO = exact(
     "the change within a quarter of a second",
 )
 _NOT_INTERCEPTED = "a write with O_SYNC makes the fault indeterminate; io_uring is refused"
+_ONLY_PYTHON = "only the calls of Python code and of `sqlite3` are affected"
+_METADATA = "the mode, the owner and the times of a file can still change"
+_MAPPED = "an access to a mapped file is not delayed"
 _SEEDED_FLIPS = exact("bits of the files are flipped at positions derived from the seed")
 
 FAULTS: dict[str, FaultDefinition] = {
@@ -277,15 +280,47 @@ FAULTS: dict[str, FaultDefinition] = {
         ),
         FaultDefinition(
             "fill_disk", "fill disk of {nodes} [with {outcome}]", "disk", "fill_disk", "outcome",
-            optional_amount=True, may_kill=True, function=True, milder="slow_disk",
+            optional_amount=True, may_kill=True, function=True, milder="slow_disk fill_disk_to",
             title="a full disk", hunted=Hunted.AT_POINTS, advisory="full-disk",
             intercepts=Calls.FILES,
             effect=EffectCounter("writes that were refused"),
             on_sim=exact("ENOSPC", "only the files that Python code writes are affected"),
             on_local=exact(
                 "all writes in the data directory are intercepted with seccomp; a write that "
-                "grows a file fails with ENOSPC, and statfs reports no free space",
+                "needs space fails with ENOSPC, and statfs reports no free space",
             ),
+        ),
+        FaultDefinition(
+            "fill_disk_to", "fill disk of {nodes} to {share}", "disk", "fill_disk_to", "percent",
+            larger="harder", may_kill=True, title="a disk that is nearly full",
+            intercepts=Calls.FILES,
+            effect=EffectCounter("queries of the free space"),
+            on_sim=exact("statvfs reports the share"),
+            on_local=exact("statfs is intercepted with seccomp, and reports the share"),
+        ),
+        FaultDefinition(
+            "fail_writes", "fail writes of {nodes}", "disk", "fail_writes", may_kill=True,
+            milder="slow_disk slow_writes", title="a read-only disk",
+            intercepts=Calls.FILES | Calls.OPENS,
+            effect=EffectCounter("changes that were refused"),
+            on_sim=exact("EROFS", f"{_ONLY_PYTHON}; {_METADATA}"),
+            on_local=exact("the calls are intercepted with seccomp, and get EROFS", _METADATA),
+        ),
+        FaultDefinition(
+            "slow_reads", "slow reads of {nodes} by {by}", "disk", "slow_reads", "duration",
+            spread=True, larger="harder", traits=Trait.NEEDS_PROCESS, title="slow reads",
+            intercepts=Calls.FILES | Calls.READS,
+            effect=EffectCounter("reads that were delayed"),
+            on_sim=exact("a read takes virtual time", f"{_ONLY_PYTHON}; {_MAPPED}"),
+            on_local=exact("reads are intercepted with seccomp", _MAPPED),
+        ),
+        FaultDefinition(
+            "slow_writes", "slow writes of {nodes} by {by}", "disk", "slow_writes", "duration",
+            spread=True, larger="harder", traits=Trait.NEEDS_PROCESS, title="slow writes",
+            intercepts=Calls.FILES,
+            effect=EffectCounter("writes that were delayed"),
+            on_sim=exact("a write takes virtual time", f"{_ONLY_PYTHON}; {_MAPPED}"),
+            on_local=exact("writes are intercepted with seccomp", _MAPPED),
         ),
         FaultDefinition(
             "slow_disk", "slow disk of {nodes} by {by}", "disk", "slow_disk", "duration",
@@ -320,8 +355,8 @@ FAULTS: dict[str, FaultDefinition] = {
                 "the scenario cannot run if C code writes or syncs files directly",
             ),
             on_local=approximate(
-                "every write is journaled (seccomp) and rolled back when the node is down; libaio "
-                "and mappings with over 64 MiB of data are not tracked and make the fault "
+                "every write is journaled (seccomp) and rolled back when the node is down; "
+                "mappings with over 64 MiB of data are not tracked and make the fault "
                 "indeterminate",
             ),
         ),

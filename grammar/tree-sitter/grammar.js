@@ -561,7 +561,7 @@ module.exports = grammar({
 
     setting_client: $ => seq('client', $.plain),
 
-    setting_clients: $ => seq('clients', $._expr),
+    setting_clients: $ => seq('clients', $._expr, optional(seq('to', $._expr, 'over', $._expr))),
 
     setting_processes: $ => seq('processes', $._expr),
 
@@ -601,7 +601,7 @@ module.exports = grammar({
 
     setting_port: $ => seq('port', $._expr),
 
-    mock_route: $ => seq($.name, $._expr, '->', $.replies),
+    mock_route: $ => seq($.name, $._expr, '->', $.replies, optional(seq('per', $._expr))),
 
     mock_fallback: $ => seq('else', $.forwarding),
 
@@ -1100,6 +1100,10 @@ module.exports = grammar({
       $.jump,
       $.drift,
       $.fill_disk,
+      $.fill_disk_to,
+      $.fail_writes,
+      $.slow_reads,
+      $.slow_writes,
       $.slow_disk,
       $.fail_fsync,
       $.lose_unsynced,
@@ -1181,6 +1185,14 @@ module.exports = grammar({
     drift: $ => seq('drift', optional(seq($.name, 'of')), $.targets, 'by', $._expr),
 
     fill_disk: $ => seq('fill', 'disk', 'of', $.targets, optional(seq('with', $._expr))),
+
+    fill_disk_to: $ => seq('fill', 'disk', 'of', $.targets, 'to', $._expr),
+
+    fail_writes: $ => seq('fail', 'writes', 'of', $.targets),
+
+    slow_reads: $ => seq('slow', 'reads', 'of', $.targets, 'by', $._expr),
+
+    slow_writes: $ => seq('slow', 'writes', 'of', $.targets, 'by', $._expr),
 
     slow_disk: $ => seq('slow', 'disk', 'of', $.targets, 'by', $._expr),
 

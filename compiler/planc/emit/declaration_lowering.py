@@ -302,7 +302,11 @@ class Declarations:
     def workload(self, node: m.Workload) -> list[Argument]:
         args = [Argument(Constant(node.name))]
         args += self.exprs.options(on=node.cluster, client=node.client)
-        args += self.numbers(clients=node.clients, processes=node.processes)
+        if node.client_ramp is None:
+            args += self.numbers(clients=node.clients)
+        else:
+            args.append(keyword("clients", self.rate(node.client_ramp)))
+        args += self.numbers(processes=node.processes)
         args += [keyword("rate", self.rate(node.rate))] if node.rate else []
         args += self.numbers(think=node.think)
         args += self.table("mix", {name: Constant(share) for name, share in node.mix})
@@ -355,6 +359,7 @@ class Declarations:
                 Constant(route.method),
                 self.exprs.lower(route.path),
                 *(self.reply(reply) for reply in route.replies),
+                *self.exprs.options(per=route.per),
             )
             for route in node.routes
         ]

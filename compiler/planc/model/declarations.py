@@ -419,6 +419,8 @@ class Workload(Declaration):
     cluster: Reference
     client: Reference
     clients: Expression | None = None
+    """Of a ramp, the larger end if the compiler knows it, and else the last."""
+    client_ramp: Rate | None = None
     rate: Rate | None = None
     think: Expression | None = None
     mix: tuple[tuple[str, float], ...] = ()
@@ -511,6 +513,8 @@ class MockRoute(Item):
     method: str
     path: Constant
     replies: tuple[MockReply, ...]
+    per: Expression | None = None
+    """Requests with the same value share a place in the sequence."""
 
 
 class Mock(Declaration):

@@ -1064,6 +1064,7 @@ class MockRoute(Node):
     method: str
     path: Expr
     replies: tuple[MockReply, ...]
+    per: Expr | None = None
 
 
 class Transition(Node):

@@ -6,6 +6,7 @@ for the case that all are zero. A backend that cannot count reports no effect an
 
 from collections.abc import Iterable, Mapping
 
+from planc_runtime.backend_support.disk_errors import REJECTED, Access
 from planc_runtime.interfaces.fault_evidence import Effect
 from planc_runtime.interfaces.fault_rules import DiskRule, LinkRule, Ports, ResourceRule
 from planc_vocabulary.disk_outcomes import DiskOutcome
@@ -27,6 +28,22 @@ _NO_SHORT_WRITE = "no write was short, because the first call that needed space 
 _ONLY_ASKED = (
     "add a load that writes, or `allow idle-faults` if it stopped because it found no free space"
 )
+_NOT_SYNCED = "synced nothing during the fault; add a load whose writes it makes durable"
+_NOT_WRITTEN = "wrote to no file in `{node.data}` during the fault; add a load that writes"
+_NOT_READ = (
+    "read no file in `{node.data}` during the fault; add a load that reads more than it keeps in "
+    "memory, or restart it"
+)
+_NOT_ASKED = "never asked for its free space during the fault; let the fault last longer"
+_DISK_COUNTERS = {
+    "fill_disk_to": ("queries of the free space", "asked", _NOT_ASKED),
+    "fail_writes": ("changes refused", REJECTED, _NOT_WRITTEN),
+    "slow_reads": ("reads delayed", Access.READ, _NOT_READ),
+    "slow_writes": ("writes delayed", Access.WRITE, _NOT_WRITTEN),
+    "fail_fsync": ("syncs failed", "failed", _NOT_SYNCED),
+    "slow_disk": ("syncs delayed", "delayed", _NOT_SYNCED),
+}
+"""For each capability: what is counted, the backend's counter, and the message for a zero."""
 
 _LINK_COUNTERS = {
     "cut": ("packets", "cut off", _NO_TRAFFIC),
@@ -85,17 +102,24 @@ def power_cut_effect(node: str, seen: int, shortfall: str = "") -> Effect:
     return Effect({"earlier file changes and syncs": seen}, no_effect_message, shortfall)
 
 
-def describe_single_error(rule: DiskRule) -> str:
-    """Describe a rule that has an outcome."""
+def describe_disk_rule(rule: DiskRule) -> str:
     if rule.outcome is DiskOutcome.SHORT_WRITE:
         return "one write is short, and then the disk is full"
-    return "one write fails with ENOSPC" if rule.full else "one sync fails with EIO"
+    if rule.outcome is not None:
+        return "one write fails with ENOSPC" if rule.full else "one sync fails with EIO"
+    delays = {"sync": rule.delay, "read": rule.read_delay, "write": rule.write_delay}
+    parts = [
+        "writes that need space fail with ENOSPC" if rule.refuses_space else "",
+        f"{rule.used * 100:g}% of the disk is used" if rule.used else "",
+        "every change fails with EROFS" if rule.read_only else "",
+        *(f"every {call} takes {e * 1000:g} ms longer" for call, e in delays.items() if e),
+        "every sync fails with EIO" if rule.fail_sync else "",
+    ]
+    return ", ".join(filter(None, parts))
 
 
 def disk_effect(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
-    """Return the effect of a disk rule from the counters `refused`, `asked`, `delayed`,
-    `failed`.
-    """
+    """Return the effect of a disk rule from a backend's counters."""
     if rule.full:
         effect_counts, shortfall = {"writes refused": counts.get("refused", 0)}, ""
         if rule.outcome is DiskOutcome.SHORT_WRITE:
@@ -105,11 +129,12 @@ def disk_effect(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
         fix = _ONLY_ASKED if counts.get("asked") else "add a load that writes"
         unmet = f"{node} wrote nothing that needs space during the fault; {fix}"
         return Effect(effect_counts, unmet, shortfall)
-    label, name = ("syncs failed", "failed") if rule.fail_sync else ("syncs delayed", "delayed")
-    no_effect_message = (
-        f"{node} synced nothing during the fault; add a load whose writes it makes durable"
-    )
-    return Effect({label: counts.get(name, 0)}, no_effect_message)
+    counters = [each for name, each in _DISK_COUNTERS.items() if name in rule.capabilities]
+    effect_counts = {label: counts.get(name, 0) for label, name, _ in counters}
+    if rule.refuses_space:
+        effect_counts["writes refused"] = counts.get("refused", 0)
+    # Jitter can reduce a delay to nothing.
+    return Effect(effect_counts, f"{node} {counters[0][2] if counters else 'met no delay'}")
 
 
 def limit_effect(rule: ResourceRule, node: str, counts: Mapping[str, int]) -> Effect | None:

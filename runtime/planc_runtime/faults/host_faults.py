@@ -1,5 +1,6 @@
 """Injection of clock, disk, resource and DNS faults on a node's host."""
 
+from collections.abc import Callable
 from dataclasses import replace
 from random import Random
 from typing import Any
@@ -22,7 +23,15 @@ from planc_vocabulary.disk_outcomes import ChosenOutcome, DiskOutcome, list_outc
 from planc_vocabulary.faults import FAULTS
 lazy from planc_runtime.faults.file_damage import DAMAGES
 
-DISKS = frozenset({"fill_disk", "slow_disk", "fail_fsync"})
+DISK_RULES: dict[str, Callable[[dict[str, Any]], DiskRule]] = {
+    "fill_disk": lambda _: DiskRule(full=True),
+    "fill_disk_to": lambda amounts: DiskRule(used=float(amounts["share"])),
+    "fail_writes": lambda _: DiskRule(read_only=True),
+    "slow_disk": lambda amounts: DiskRule(delay=float(amounts["by"])),
+    "slow_reads": lambda amounts: DiskRule(read_delay=float(amounts["by"])),
+    "slow_writes": lambda amounts: DiskRule(write_delay=float(amounts["by"])),
+    "fail_fsync": lambda _: DiskRule(fail_sync=True),
+}
 
 
 async def apply_host_fault(
@@ -37,8 +46,8 @@ async def apply_host_fault(
         amounts = {**amounts, "by": max(0.0, amounts["by"] + rng.uniform(-spread, spread))}
     if category == "clock" and isinstance(world, HasClocks):
         return await world.set_clock(name, clock_rule(kind, amounts))
-    if kind in DISKS and isinstance(world, HasDisks):
-        rule, chosen = disk_rule(kind, amounts), choose_outcome(kind, amounts, topology, rng)
+    if kind in DISK_RULES and isinstance(world, HasDisks):
+        rule, chosen = DISK_RULES[kind](amounts), choose_outcome(kind, amounts, topology, rng)
         return await world.set_disk(name, replace(rule, outcome=chosen.outcome) if chosen else rule)
     if category == "resources" and isinstance(world, HasResources):
         return await world.set_resources(name, resource_rule(kind, amounts))
@@ -71,16 +80,6 @@ def choose_outcome(
 def clock_rule(kind: str, amounts: dict[str, Any]) -> ClockRule:
     by = float(amounts["by"])
     return ClockRule(drift=by) if kind == "drift" else ClockRule(offset=by)
-
-
-def disk_rule(kind: str, amounts: dict[str, Any]) -> DiskRule:
-    match kind:
-        case "fill_disk":
-            return DiskRule(full=True)
-        case "slow_disk":
-            return DiskRule(delay=float(amounts["by"]))
-        case _:
-            return DiskRule(fail_sync=True)
 
 
 def resource_rule(kind: str, amounts: dict[str, Any]) -> ResourceRule:

@@ -327,7 +327,7 @@ class HasClocks(Protocol):
 
 @runtime_checkable
 class HasDisks(Protocol):
-    """The capabilities fill_disk, slow_disk, fail_fsync, lose_unsynced and flip_bits."""
+    """The capabilities that `DiskRule.capabilities` names, lose_unsynced and flip_bits."""
 
     async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle: ...
 

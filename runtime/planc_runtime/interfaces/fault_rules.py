@@ -141,8 +141,32 @@ class DiskRule:
     """fsync and fdatasync fail with EIO and sync nothing."""
     outcome: DiskOutcome | None = None
     """Limits `full` or `fail_sync` to one call, or makes a short write precede `full`."""
+    used: float = 0.0
+    """The share of the disk that `statvfs` shows as used. At 1, the disk is also full."""
+    read_only: bool = False
+    """Every change and every sync fails with EROFS."""
+    read_delay: float = 0.0
+    write_delay: float = 0.0
     serial: int = field(default_factory=itertools.count().__next__, compare=False, repr=False)
     """Tells equal rules apart, because each has its outcome once."""
+
+    @property
+    def refuses_space(self) -> bool:
+        return self.full or self.used >= 1
+
+    @property
+    def capabilities(self) -> list[str]:
+        """What a world must be able to do for this rule."""
+        settings = {
+            "fill_disk": self.full,
+            "fill_disk_to": self.used,
+            "fail_writes": self.read_only,
+            "slow_disk": self.delay,
+            "slow_reads": self.read_delay,
+            "slow_writes": self.write_delay,
+            "fail_fsync": self.fail_sync,
+        }
+        return [capability for capability, setting in settings.items() if setting]
 
 
 @dataclass(frozen=True, slots=True)

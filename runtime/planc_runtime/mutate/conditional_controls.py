@@ -13,7 +13,7 @@ from planc_runtime.interfaces.targets import shares_data
 from planc_runtime.mutate.condition_gate import ANSWERS
 from planc_runtime.mutate.detection_requirement_types import Requirements
 from planc_runtime.mutate.run_interface import Run, injected_faults
-from planc_runtime.plan.declarations.entities import Workload
+from planc_runtime.plan.declarations.entities import Ramp, Workload
 from planc_runtime.plan.expressions.expr import value_of
 from planc_vocabulary import scenario_runs
 from planc_vocabulary.controls.conditions import CONDITIONS, OVERLAP, RESTART, RETRY, SOMETIMES
@@ -62,6 +62,8 @@ def _races(workload: Workload, run: Run) -> bool:
 
 
 def _fewest_clients(workload: Workload, run: Run) -> int:
+    if isinstance(ramp := workload.clients, Ramp):
+        return max(int(value_of(each, run.scope())) for each in (ramp.start, ramp.end))
     if workload.clients is not None:
         return int(value_of(workload.clients, run.scope()))
     facts, is_counted = run.declaration.facts, workload.operations is not None

@@ -12,6 +12,7 @@ runs unmodified on every backend.
     write F TEXT         write a file below the data directory, without syncing it
     sync F               fsync that file
     read F               return its content
+    used                 return the share of the data directory's disk that is used
     clock, ticks         return the wall clock or the monotonic clock, in seconds
     resolve HOST         return an address of HOST
     relay PEER TEXT      make a peer echo TEXT, over a new connection
@@ -137,6 +138,10 @@ class Service:
 
     async def do_read(self, name: str) -> str:
         return self._file(name).read_text(errors="replace")
+
+    async def do_used(self) -> str:
+        disk = os.statvfs(self._file("."))
+        return f"{1 - disk.f_bavail / disk.f_blocks:.0%}"
 
     async def do_clock(self) -> str:
         return str(time.time())

@@ -17,6 +17,7 @@ from planc_runtime.workloads.load_client import Client, LoadContext, LoadStats, 
 from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.schedulers import ClosedLoop, OpenLoop
 from planc_runtime.workloads.spec import LoadSpec
+lazy from planc_runtime.workloads.client_ramp import RampedLoop
 
 
 class Sender:
@@ -34,7 +35,9 @@ class Sender:
         return OperationGenerator(spec, rng, values, clock, faults, total)
 
     def scheduler(self, run: LoadContext, faults: FaultReader | None) -> Scheduler:
-        return ClosedLoop(run) if run.spec.rate is None else OpenLoop(run)
+        if run.spec.rate is not None:
+            return OpenLoop(run)
+        return ClosedLoop(run) if run.spec.client_ramp is None else RampedLoop(run)
 
     client: type[Client] = Client
 

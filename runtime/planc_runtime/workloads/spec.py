@@ -139,6 +139,8 @@ class LoadSpec:
     mix: Mapping[str, float]
     """Share of each operation; the shares sum to 1."""
     clients: int = 1
+    client_ramp: Ramp | None = None
+    """How many of the clients of a closed loop are active. `clients` is the larger end."""
     rate: Ramp | None = None
     """None selects a closed loop."""
     think: float = 0.0

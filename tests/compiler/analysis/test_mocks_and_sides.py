@@ -23,7 +23,12 @@ UNREACHABLE, SEQUENCE = "never matches", "part of a sequence"
     [
         ('GET "/{a}" -> 200\nGET "/{b}" -> 500', UNREACHABLE),
         ('GET "/*" -> 200\nGET "/a/{b}" -> 500', UNREACHABLE),
-        ('GET "/a?b=1" -> 200', UNREACHABLE),
+        ('GET "/a#b" -> 200', UNREACHABLE),
+        ('GET "/a" -> 200\nGET "/a?b=1" -> 500', UNREACHABLE),
+        ('GET "/a?b={b}" -> 200\nGET "/a?c=2&b=1" -> 500', UNREACHABLE),
+        ('GET "/a?b=1" -> 200\nGET "/a?b={b}" -> 500\nGET "/a?b" -> 500\nGET "/a" -> 400', None),
+        ('GET "/{id}" -> 503 then 200 per id', None),
+        ('GET "/{id}" -> 503 per id', "has none"),
         ('GET "/{a}" -> 200\nGET "/*" -> 500\nHEAD "/a" -> 500', None),
         ('GET "/" -> 503 2 times', "afterwards"),
         ('GET "/" -> 503 1.5 times then 200', "whole number"),

@@ -160,3 +160,36 @@ def test_a_load_can_end_before_its_time(tmp_path: Path, rate: Ramp | None) -> No
     assert len(history) > 0
     assert all(op.outcome is Outcome.OK for op in history)
     assert max(op.invoked for op in history) <= 2.0
+
+
+@pytest.mark.parametrize(
+    ("ramp", "in_flight"),
+    [
+        (Ramp(1, 5, 4.0), [1, 2, 3, 4, 5, 5]),
+        (Ramp(0, 2, 4.0), [0, 0, 1, 1, 2, 2]),
+        (Ramp(5, 2, 3.0), [5, 4, 3, 2, 2, 2]),
+        (Ramp(1, 11, 10.0), [1, 2, 3, 4, 5, 6]),
+    ],
+)
+def test_clients_join_and_leave_along_their_ramp(
+    tmp_path: Path, ramp: Ramp, in_flight: list[int]
+) -> None:
+    moments: list[float] = []
+
+    def answer(now: float) -> tuple[float, Outcome]:
+        moments.append(now)
+        return 0.125, Outcome.OK
+
+    driven(tmp_path, answer, 6.0, clients=int(max(ramp.start, ramp.end)), client_ramp=ramp)
+
+    assert [sum(e < at + 0.55 < e + 0.125 for e in moments) for at in range(6)] == in_flight
+
+
+@pytest.mark.parametrize("end", [{"limit": 10}, {"until": 1.0}])
+def test_a_load_that_ends_early_does_not_wait_for_its_ramp(
+    tmp_path: Path, end: dict[str, Any]
+) -> None:
+    load, _ = driven(tmp_path, quick, None, clients=3, client_ramp=Ramp(1, 3, 1e6), **end)
+
+    assert load.sent > 0
+    assert load.seconds <= 1.0

@@ -76,9 +76,9 @@ def _check_reachable(resolver: ExpressionResolver, routes: tuple[m.MockRoute, ..
         if first is not None:
             reason = "an earlier route takes all of its requests"
             help = "move it above that route; for a sequence, write `-> 503 then 201` in one route"
-        elif "?" in path or "#" in path:
-            reason = "the path of a request ends before `?` and `#`"
-            help = 'remove that part; a response can read the query: `if query == "a=1" then ...`'
+        elif "#" in path:
+            reason = "a client does not send the part after `#`"
+            help = "remove that part, or write the character as `%23`"
         else:
             continue
         message = f"this route never matches, because {reason}"
@@ -148,6 +148,10 @@ def _route(resolver: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.M
     )
     replies = tuple(_reply(resolver, reply, route_scope) for reply in line.replies)
     _check_sequence(resolver, line.replies)
+    if line.per and not any(each.follows_then for each in line.replies):
+        message = "`per` keeps the place in a sequence, but the route has none"
+        help = "write a sequence, as in `-> 503 then 200 per id`, or remove `per`"
+        resolver.problems.report("bad-sequence", line.per.span, message, help=help)
     total_probability = sum(reply.probability or 0.0 for reply in replies)
     if total_probability > 1 + 1e-6:
         resolver.problems.report(
@@ -161,6 +165,7 @@ def _route(resolver: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.M
         method=line.method,
         path=m.Constant(span=line.path.span, type="text", value=path),
         replies=replies,
+        per=resolver.json(line.per, route_scope) if line.per else None,
     )
 
 

@@ -2,10 +2,13 @@
 target nodes.
 """
 
+from math import inf
+
 from planc import model as m
 from planc.analysis.calls.call_resolver import CallResolver
 from planc.analysis.calls.parameter_defaults import check_generated
 from planc.analysis.clients.operation_checks import check_workload_settings
+from planc.analysis.expressions.constant_folding import number_of
 from planc.analysis.expressions.expression_resolver import ExpressionResolver
 from planc.analysis.names.implied_declarations import default_cluster, is_port_ambiguous
 from planc.analysis.names.scope import Scope
@@ -27,6 +30,10 @@ def workload(
     """Resolve a workload. Return None if its cluster or its client is unknown."""
     assert isinstance(symbol.node, n.Workload)
     return _WorkloadResolver(resolver, symbol, symbol.node, outer).model()
+
+
+def _peak(ramp: m.Rate) -> m.Expression | None:
+    return ramp.start if (number_of(ramp.start) or 0) > (number_of(ramp.end) or inf) else ramp.end
 
 
 class _WorkloadResolver:
@@ -63,7 +70,8 @@ class _WorkloadResolver:
             )
         if client and cluster:
             self.check_client_fits(client, cluster)
-        clients = self.amount("clients", "number", least=1)
+        client_ramp = self.client_ramp(rate)
+        clients = _peak(client_ramp) if client_ramp else self.amount("clients", "number", least=1)
         operations = self.amount("operations", "number", least=1)
         timeout = self.amount("timeout", "duration")
         keys, values = self.keys(), self.values()
@@ -84,6 +92,7 @@ class _WorkloadResolver:
             values=values,
             steps=self.steps(client),
             clients=clients,
+            client_ramp=client_ramp,
             operations=operations,
             timeout=timeout,
             nodes=self.nodes(cluster),
@@ -220,6 +229,23 @@ class _WorkloadResolver:
             )
             if line.over
             else None,
+        )
+
+    def client_ramp(self, rate: m.Rate | None) -> m.Rate | None:
+        line, amount = self.body.setting_line("clients"), self.resolver.amount
+        if line is None or len(line.arguments) == 1:
+            return None
+        self.body.setting("clients")  # It reports a second line.
+        if rate is not None:
+            message = "with a `rate`, more clients send no more requests, so they cannot ramp"
+            help = "remove `rate`, or let the rate ramp: `rate 10/s to 200/s over 10s`"
+            self.problems.report("think-in-open-loop", line.span, message, help=help)
+        start, end, over = line.arguments
+        return m.Rate(
+            span=line.span,
+            start=amount(start, self.scope, "number", "`clients`", least=0),
+            end=amount(end, self.scope, "number", "`clients`", least=1),
+            over=amount(over, self.scope, "duration", "the duration of the ramp", positive=True),
         )
 
     def mix(

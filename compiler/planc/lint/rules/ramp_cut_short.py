@@ -1,4 +1,4 @@
-"""Lint rule that flags a request-rate ramp that lasts longer than the workload runs.
+"""Lint rule that flags a ramp of the rate or the clients that lasts longer than its run.
 
 In a run of 20 s, `rate 100/s to 1000/s over 60s` ends at 400/s. The plan appears to test the system
 at 1000/s, but never does.
@@ -45,7 +45,8 @@ from planc.lint.static_values import number
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for load in timeline.loads:
-            ramp, length = load.workload.rate, load.block.length
+            ramp, length = load.workload.rate or load.workload.client_ramp, load.block.length
+            what = "the rate rises" if load.workload.rate else "the number of clients changes"
             over = number(ramp.over) if ramp else None
             overridden = isinstance(load.block.part, m.Run) and load.block.part.rate is not None
             if (
@@ -57,6 +58,6 @@ def check(plan: Subject) -> Iterator[Finding]:
             ):
                 yield Finding(
                     ramp.span,
-                    f"the rate rises for {over:g}s, but the run ends after {length:g}s",
+                    f"{what} for {over:g}s, but the run ends after {length:g}s",
                     help="make the run longer or the ramp shorter",
                 )

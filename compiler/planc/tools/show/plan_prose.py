@@ -171,6 +171,8 @@ class _PlanDescriber(StatementDescriber):
     def workload(self, load: m.Workload) -> str:
         default = load.default_clients(self.plan.find(load.cluster.key))
         clients = self.text(load.clients) if load.clients else str(default)
+        if (ramp := load.client_ramp) and ramp.end:
+            clients = f"{self.text(ramp.start)} to {self.text(ramp.end)}"
         noun = "client" if clients == "1" else "clients"
         subject = f"`{load.name}` runs {clients} {noun} against `{load.cluster.name}`"
         if load.is_implied:

@@ -69,7 +69,7 @@ from planc_runtime.interfaces.images import ProjectRun
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NodeCommand
 from planc_runtime.interfaces.sandboxes import Locate
-from planc_runtime.linux.host_faults import interception_needs
+from planc_runtime.linux.host_faults import interception_needs, ring_refusals
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.netns import localhost_routes
 from planc_runtime.linux.netns.network import TESTER
@@ -294,7 +294,8 @@ class DockerWorld(InterceptedWorld):
 
     @property
     def remarks(self) -> list[str]:
-        return list(self._commands.remarks)
+        refusals = ring_refusals.remarks(self._settings.directory, self._nodes)
+        return [*self._commands.remarks, *refusals]
 
     def _has_image(self, launch: Launch) -> bool:
         return launch.container is not None or self.uses_image(launch.service)
@@ -363,8 +364,7 @@ class DockerWorld(InterceptedWorld):
         return await self._faults.damage_files(self._nodes[node], glob, damage, draw)
 
     async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
-        wanted = {"fill_disk": rule.full, "slow_disk": rule.delay, "fail_fsync": rule.fail_sync}
-        self._require(*(name for name, requested in wanted.items() if requested))
+        self._require(*rule.capabilities)
         return await self._faults.set_disk(self._nodes[node], rule)
 
     async def lose_unsynced(self, node: str) -> Evidence:

@@ -15,7 +15,7 @@ from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.image_coverage import ContainerCoverage
 from planc_runtime.backends.docker.node_disk import FileAccess
 from planc_runtime.interfaces.node import Placement
-from planc_runtime.linux.host_faults import interception_needs
+from planc_runtime.linux.host_faults import interception_needs, ring_refusals
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 from planc_runtime.linux.syscalls import syscall_sets
@@ -64,6 +64,8 @@ class Instrumentation:
         if not self._faults & (interception_needs.ANY | interception_needs.CLOCKS):
             return spec
         files: State = interception_needs.watched(self._faults, coverage=self._coverage)
+        if self._faults & interception_needs.SYNCS:
+            files["ring_note"] = ring_refusals.prepared_note(self._directory, placement.name)
         if self._faults & interception_needs.FILES:
             files.update(self._disk(spec, placement))
         if "lose_unsynced" in self._faults:

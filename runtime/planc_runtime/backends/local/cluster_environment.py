@@ -49,7 +49,7 @@ from planc_runtime.interfaces.fault_rules import (
 )
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.linux.detection import network_mode
-from planc_runtime.linux.host_faults import interception_needs
+from planc_runtime.linux.host_faults import interception_needs, ring_refusals
 from planc_runtime.linux.netns.network import TESTER, NetnsNetwork
 from planc_runtime.linux.process import procfs
 from planc_runtime.linux.process.child_crash_evidence import confirm_crash
@@ -281,14 +281,18 @@ class LocalWorld(InterceptedWorld):
     async def count_connections(self, node: str) -> int:
         return procfs.connection_count(self._pids(self._nodes[node]))
 
+    @property
+    def remarks(self) -> list[str]:
+        return ring_refusals.remarks(self._settings.directory, self._nodes)
+
     async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle:
         return await self._host_faults.set_clock(self._nodes[node], rule)
 
     async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
-        if rule.full:
-            self._require("fill_disk")
-        if (rule.delay or rule.fail_sync) and not self._settings.faults & interception_needs.SYNCS:
-            self._require("slow_disk" if rule.delay else "fail_fsync")
+        sees_syncs = bool(self._settings.faults & interception_needs.SYNCS)
+        for capability in rule.capabilities:
+            if capability in interception_needs.FILES or not sees_syncs:
+                self._require(capability)
         return await self._host_faults.set_disk(self._nodes[node], rule)
 
     async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle:
@@ -328,6 +332,10 @@ class LocalWorld(InterceptedWorld):
         """
         requested = self._faults
         seen = interception_needs.watched(requested, coverage=self._settings.coverage)
+        if requested & interception_needs.SYNCS:
+            seen["ring_note"] = ring_refusals.prepared_note(
+                self._settings.directory, placement.name
+            )
         if requested & interception_needs.FILES:
             store = str(self._store(placement.name)) if "lose_unsynced" in requested else None
             seen.update(data=str(placement.data.resolve()), store=store)

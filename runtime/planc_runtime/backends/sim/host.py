@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Mapping
 
+from planc_runtime.backend_support.disk_errors import REJECTED
 from planc_runtime.backends.sim.networking.ports import WILDCARDS, Ports
 from planc_runtime.backends.sim.scheduling.clock import Clock
 from planc_runtime.backends.sim.storage.disk import Disk
@@ -43,13 +44,12 @@ class Host:
     @property
     def is_denying(self) -> bool:
         """True if an active fault makes system calls fail."""
-        errors = self.disk.errors
-        return errors.full or errors.fails_sync or self.files_exhausted or not self.resolves
+        return self.disk.errors.is_denying or self.files_exhausted or not self.resolves
 
     @property
     def denials(self) -> int:
         """The number of calls that have failed because of such a fault."""
-        disk = sum(self.disk.counts[name] for name in ("failed", "refused", "asked"))
+        disk = sum(self.disk.counts[name] for name in ("failed", "refused", "asked", REJECTED))
         return disk + self.counts["starved"] + self.counts["unresolved"]
 
     def denies(self, what: str, lacking: bool) -> bool:

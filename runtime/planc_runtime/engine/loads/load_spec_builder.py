@@ -21,12 +21,13 @@ def load_spec(workload: Workload, context: EvalContext, rate: Any = None) -> loa
     shares = {name: number(share, scope) for name, share in mix.items()}
     total = sum(shares.values()) or 1.0
     timeout = workload.client.timeout if workload.timeout is None else workload.timeout
-    limit = workload.operations
+    limit, clients = workload.operations, _ramp(workload.clients, scope) or loads.Ramp(1, 1)
     return loads.LoadSpec(
         workload.name,
         {name: _operation_shape(workload.client, name) for name in shares},
         {name: share / total for name, share in shares.items()},
-        clients=1 if workload.clients is None else int(number(workload.clients, scope)),
+        clients=int(max(clients.start, clients.end)),
+        client_ramp=clients if clients.start != clients.end else None,
         rate=_ramp(workload.rate if rate is None else rate, scope),
         think=0.0 if workload.think is None else number(workload.think, scope),
         keys=_keys(workload, scope),

@@ -7,7 +7,7 @@ A mock is not a node. It runs in the controller's process, on a host of its own,
 import asyncio
 import contextlib
 import socket
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
 from random import Random
@@ -85,7 +85,8 @@ class MockServer:
         self._has_fallen_back = False
         self._rng: Random = self._context.rng("mock", mock.name)
         self._listener: MockListener | None = None
-        self._reply_counts: dict[int, int] = {}
+        self._reply_counts: dict[tuple[MockRoute, str], int] = {}
+        """The requests that each route has answered in sequence, for each value of its `per`."""
         self.address = ""
         self.port = 0
         self.requests: list[dict[str, Any]] = []
@@ -322,7 +323,7 @@ class MockServer:
             if names is not None:
                 self._matched.add(route)
                 inner = scope.with_names(**{**request, **names})
-                reply = self._choose(route.replies, inner, advances=advances)
+                reply = self._choose(route, inner, advances=advances)
                 self.used_replies.add(reply)
                 if (after := number(drawn(value_of(reply.after, inner), self._rng))) > 0:
                     await asyncio.sleep(after)
@@ -342,17 +343,18 @@ class MockServer:
         message = f"the mock {self._mock.name} has no {request['method']} {request['path']}"
         return _error_response(404, message)
 
-    def _choose(self, replies: Sequence[MockReply], scope: Scope, *, advances: bool) -> MockReply:
+    def _choose(self, route: MockRoute, scope: Scope, *, advances: bool) -> MockReply:
         """Choose a reply at random by probability, or else the next of the remaining replies."""
-        chance = self._rng.random()
+        chance, replies = self._rng.random(), route.replies
         for reply in replies:
             if reply.probability is not None:
                 chance -= number(reply.probability, scope)
                 if chance < 0:
                     return reply
         unweighted = [reply for reply in replies if reply.probability is None] or list(replies)
-        turn = self._reply_counts.get(id(replies), 0)
-        self._reply_counts[id(replies)] = turn + advances
+        sequence = route, json_text(plain(route.per, scope), sort_keys=True)
+        turn = self._reply_counts.get(sequence, 0)
+        self._reply_counts[sequence] = turn + advances
         for reply in unweighted:
             turn -= _times_of(reply, scope)
             if turn < 0:
@@ -375,7 +377,7 @@ def matched(route: MockRoute, request: Mapping[str, Any]) -> dict[str, str] | No
     """Return the names in a route's path (`/price/:id`, `*`) with their values, or None."""
     if route.method.upper() not in (request["method"], "ANY"):
         return None
-    return parameters_in(route.path, request["path"])
+    return parameters_in(route.path, request["path"], request["query"])
 
 
 def rendered(reply: MockReply, scope: Scope) -> tuple[int, dict[str, str], bytes]:

@@ -10,6 +10,7 @@ fault. In the last case, it is applied before the first instruction.
 import contextlib
 import os
 import selectors
+from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import Any
 
@@ -17,7 +18,9 @@ from planc_runtime.backend_support.disk_errors import DiskErrors
 from planc_runtime.linux.host_faults import command_syncs, rlimits
 from planc_runtime.linux.host_faults.command_syncs import RecordSync
 from planc_runtime.linux.host_faults.cpu_throttle import CpuThrottle
+from planc_runtime.linux.host_faults.delayed_calls import DelayedCalls
 from planc_runtime.linux.host_faults.fsync_faults import SyncHandler
+from planc_runtime.linux.host_faults.ring_refusals import refuse_rings
 from planc_runtime.linux.host_faults.rlimit_failure_counter import RlimitHitCounter
 from planc_runtime.linux.host_faults.rlimits import Limits
 from planc_runtime.linux.host_faults.statfs_interceptor import FreeSpaceHandler
@@ -29,8 +32,10 @@ from planc_runtime.linux.proxy.route_resolver import RouteResolver
 from planc_runtime.linux.proxy.syscall_redirector import Redirector
 from planc_runtime.linux.syscalls.container_paths import ContainerPaths
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
+lazy from planc_runtime.linux.host_faults.access_screen import AccessScreen
 lazy from planc_runtime.linux.host_faults.io_steps.interceptor import StepInterceptor
 lazy from planc_runtime.linux.host_faults.io_steps.statement_interceptor import StatementInterceptor
+lazy from planc_runtime.linux.host_faults.submitted_io import SubmittedIo
 lazy from planc_runtime.linux.host_faults.synced_writes import SyncedWrites
 lazy from planc_runtime.linux.netns.loopback_binds import LoopbackBinds
 
@@ -49,6 +54,9 @@ class HostFaultInjector:
         self._syncs: SyncHandler | None = None
         self._synced_writes: SyncedWrites | None = None
         self._writes: WriteInterceptor | None = None
+        self._screen: AccessScreen | None = None
+        self._submitted: SubmittedIo | None = None
+        self._delayed: list[DelayedCalls] = []
         self._free_space: FreeSpaceHandler | None = None
         self._steps: StepInterceptor | None = None
         self._gates: list[StepInterceptor | StatementInterceptor] = []
@@ -70,14 +78,15 @@ class HostFaultInjector:
         "limit_memory". See `syscall_sets.calls_for`. A container also has "volumes", which are
         further directories with their stores, and the "mounts" of `ContainerPaths`. With
         "steps", the node's I/O steps are reported to a `RemoteStepWatch`, and with "statements",
-        its SQL to `StatementWatches`. For "shared", see `WriteInterceptor`.
+        its SQL to `StatementWatches`. For "shared", see `WriteInterceptor`, and for
+        "ring_note" `ring_refusals`.
         """
         self._broker = SyscallBroker(listener)
         self._syncs = SyncHandler(self._broker, self._errors)
         self._rlimit_hits = RlimitHitCounter(self._broker, files or {})
-        if files is not None and "syncs" in files:
-            self._synced_writes = SyncedWrites(self._broker, self._root)
-            self._syncs.refuse_rings()
+        self._delayed.append(self._syncs.held)
+        container = ContainerPaths(files["mounts"]) if files and "mounts" in files else None
+        disks: dict[str, Journal | None] = {}
         if files is not None and "data" in files:
             stores = {files["data"]: files["store"], **files.get("volumes", {})}
             disks = {
@@ -85,7 +94,6 @@ class HostFaultInjector:
                 for data, store in stores.items()
             }
             self._journals = [journal for journal in disks.values() if journal is not None]
-            container = ContainerPaths(files["mounts"]) if "mounts" in files else None
             self._writes = WriteInterceptor(
                 self._broker, self._errors, disks, container, files.get("shared", ())
             )
@@ -98,6 +106,13 @@ class HostFaultInjector:
                 )
                 self._errors.is_reserved = self._steps.is_holding
                 self._gates.append(self._steps)
+        if files is not None and "syncs" in files:
+            self._synced_writes = SyncedWrites(self._broker, self._root)
+            refuse_rings(self._broker, files.get("ring_note"))
+            self._submitted = SubmittedIo(self._broker, self._errors, self._writes, container)
+            prefixes = tuple(f"{folder}/" for folder in disks)
+            self._screen = AccessScreen(self._broker, self._errors, prefixes, container)
+            self._delayed.append(self._screen.held)
         if files is not None and "statements" in files:
             self._gates.append(StatementInterceptor(self._broker, files["statements"]))
         for gate in self._gates:
@@ -142,8 +157,7 @@ class HostFaultInjector:
     def timeout(self) -> float | None:
         """Return the seconds until `process_events` has scheduled work."""
         waits = [self._clock.timeout(), self._throttle.timeout()]
-        if self._syncs is not None:
-            waits.append(self._syncs.timeout())
+        waits += (each.timeout() for each in self._delayed)
         waits += (gate.timeout() for gate in self._gates)
         return min((wait for wait in waits if wait is not None), default=None)
 
@@ -151,8 +165,8 @@ class HostFaultInjector:
         """Handle pending calls and due timers. Call this after every wait of the event loop."""
         if self._broker is not None and self._broker in ready and not self._broker.take():
             self._selector.unregister(self._broker)
-        if self._syncs is not None:
-            self._syncs.finish_due()
+        for each in self._delayed:
+            each.release_due()
         for gate in self._gates:
             gate.process_events(is_readable=gate in ready)
         self._clock.tick()
@@ -190,29 +204,32 @@ class HostFaultInjector:
     def syncs(self) -> State:
         """Return the number of intercepted syncs and the effect counters of all faults.
 
-        `asked` counts queries that found no free space, and `stopped` counts CPU throttling.
+        `asked` counts queries of a filled disk, and `stopped` counts CPU throttling.
         """
-        affected = {"stopped": self._throttle.all_stops}
+        affected = Counter(stopped=self._throttle.all_stops, delayed=0)
         if self._syncs is not None:
             affected["seen"] = self._syncs.seen
-            affected["delayed"] = self._syncs.delayed
             affected["failed"] = self._syncs.failed
             affected["refused"] = 0 if self._writes is None else self._writes.refused
             affected["shortened"] = 0 if self._writes is None else self._writes.shortened
             affected.update(dict.fromkeys(self._errors.spent, 1))
             affected["asked"] = 0 if self._free_space is None else self._free_space.asked
+        for each in self._delayed:
+            affected.update(each.counts)
+        if self._submitted is not None:
+            affected.update(self._submitted.counts)
         if self._writes is not None:
             affected.update(self._writes.bypassing.counts())
         if self._synced_writes is not None:
             affected.update(self._synced_writes.counts())
         if self._rlimit_hits is not None:
             affected.update(self._rlimit_hits.counts())
-        return affected
+        return dict(affected)
 
     def end(self) -> None:
         """Finalize the counters and save the journal after the node has exited."""
-        if self._syncs is not None:
-            self._syncs.end()
+        for each in self._delayed:
+            each.end()
         if self._synced_writes is not None:
             self._synced_writes.set(is_faulty=False)
         for gate in self._gates:
@@ -239,6 +256,8 @@ class HostFaultInjector:
                 self._writes.bypassing.look_at_mappings()
             self._errors.set(state)
             self._syncs.set(state["delay"])
+            if self._screen is not None:
+                self._screen.set(state["delay"])
             if self._synced_writes is not None:
                 self._synced_writes.set(is_faulty=state["fails"] or state["delay"] > 0)
         return {}

@@ -32,6 +32,9 @@ def watched(faults: frozenset[str], *, coverage: bool) -> dict[str, Any]:
     found = dict.fromkeys(faults & _LIMITS, True)
     if faults & SYNCS:
         found["syncs"] = True
+    for name, calls in (("writable_opens", Calls.OPENS), ("file_reads", Calls.READS)):
+        if faults & kinds_intercepting(calls):
+            found[name] = True
     if faults & ANY and not (coverage or faults & _NEED_SIGNALS):
         found["defers_signals"] = True
     return found

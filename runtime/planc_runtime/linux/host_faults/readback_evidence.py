@@ -2,6 +2,7 @@
 afterwards.
 """
 
+import errno
 from collections import Counter
 from dataclasses import replace
 
@@ -17,11 +18,11 @@ from planc_runtime.interfaces.fault_evidence import (
     sum_effects,
 )
 from planc_runtime.interfaces.fault_rules import DiskRule, ResourceRule
-from planc_runtime.linux.host_faults.bypassing_writes import WAYS
+from planc_runtime.linux.host_faults.bypassing_writes import MAPPED
 from planc_runtime.linux.host_faults.fault_rule_merging import State
+lazy from planc_runtime.linux.host_faults.submitted_io import missed
 lazy from planc_runtime.linux.host_faults.synced_writes import COUNTER
 
-_FULL = "refused with ENOSPC if they need space"
 _LATER = "is not running; the fault applies from the first instruction of its next process"
 
 
@@ -46,46 +47,55 @@ def clock_set(name: str, state: State, reply: State | None) -> Evidence:
 def disk_fault_applied(name: str, rule: DiskRule, reply: State | None) -> Evidence:
     if reply is None:
         return installed(f"{name} {_LATER}")
-    if rule.outcome is not None:
-        error = fault_effect_reports.describe_single_error(rule)
-        return installed(f"the calls of {name} are intercepted: {error}")
-    if rule.full:
-        return installed(f"all writes of {name} are intercepted and {_FULL}")
-    return installed(f"all syncs of {name} are intercepted and {_disk(rule)}")
+    described = fault_effect_reports.describe_disk_rule(rule)
+    return installed(f"the calls of {name} are intercepted: {described}")
 
 
 def disk_fault_healed(name: str, rule: DiskRule, counts: Counter[str]) -> Evidence:
     """Describe the calls that the fault affected while it was active."""
+    effect = fault_effect_reports.disk_effect(rule, name, counts)
     if rule.full:
         text = f"{counts['refused']} writes of {name} during the fault were refused with ENOSPC"
         if counts["shortened"]:
             text += ", after a short write"
         if counts["asked"]:
             text += f"; {counts['asked']} queries found no free space"
-    else:
+    elif rule.delay or rule.fail_sync:
         affected = counts["failed"] if rule.fail_sync else counts["delayed"]
         text = (
             f"{counts['seen']} syncs of {name} during the fault, {affected} of them {_disk(rule)}"
         )
+    else:
+        text = f"the disk of {name} is healed: {effect.summary}"
     data = {what: counts[what] for what in ("seen", "delayed", "failed", "refused", "asked")}
     evidence = installed(text, **data)
     if bypass := _bypass(rule, counts):
         evidence = indeterminate(f"{text}; but {name} {bypass}", **data, **{BYPASSED: True})
-    return replace(evidence, effect=fault_effect_reports.disk_effect(rule, name, counts))
+    return replace(evidence, effect=effect)
 
 
 def _bypass(rule: DiskRule, counts: Counter[str]) -> str:
     """Say how a node has written past a fault, if it has."""
-    if rule.full and (ways := [way for counter, way in WAYS.items() if counts[counter]]):
+    errors = {
+        errno.ENOSPC: rule.refuses_space,
+        errno.EROFS: rule.read_only,
+        errno.EIO: rule.fail_sync,
+    }
+    if any(is_due and counts[missed(error)] for error, is_due in errors.items()):
         return (
-            f"took more space through {' and '.join(ways)}, which planc cannot refuse; "
-            "configure the service to use ordinary writes"
+            "made requests through `io_submit` that planc could not fail, as when another thread "
+            "waits for their events; configure the service to use ordinary calls"
+        )
+    if rule.refuses_space and counts[MAPPED]:
+        return (
+            "took more space through a file that is mapped into memory, which planc cannot "
+            "refuse; configure the service to use ordinary writes"
         )
     # A single error spares all other syncs anyway.
-    if not rule.full and rule.outcome is None and counts[COUNTER]:
+    if (rule.delay or rule.fail_sync) and rule.outcome is None and counts[COUNTER]:
         return (
-            "synced through O_SYNC, O_DSYNC or `io_submit`, which planc can neither delay nor "
-            "fail; configure the service to call `fsync` or `fdatasync`"
+            "synced through O_SYNC or O_DSYNC, which planc can neither delay nor fail; configure "
+            "the service to call `fsync` or `fdatasync`"
         )
     return ""
 

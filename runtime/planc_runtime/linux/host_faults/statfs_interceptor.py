@@ -1,4 +1,4 @@
-"""Interception of `statfs`, which reports no free space while the disk-full fault is active.
+"""Interception of `statfs`, which reports the free space and the mode that disk faults set.
 
 Some programs size their store by the free space (NATS JetStream) or stop before it runs out. The
 handler makes the call on their behalf and alters the result.
@@ -22,6 +22,8 @@ _SIZE = 120
 _FREE = struct.Struct("=QQ")
 _FREE_AT = 24
 """The offset of the fields f_bfree and f_bavail."""
+_BLOCKS, _BLOCKS_AT = struct.Struct("=Q"), 16
+_FLAGS, _FLAGS_AT = struct.Struct("=Q"), 80
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -41,17 +43,18 @@ class FreeSpaceHandler:
         self._names = syscall_sets.numbers(syscall_sets.FREE_SPACE)
         self._errors = errors
         self.asked = 0
-        """The number of queries that found no free space."""
+        """The number of queries that found less free space."""
         broker.handle(syscall_sets.FREE_SPACE, self._on_statfs)
 
     def _on_statfs(self, call: Call) -> None:
-        if self._errors.full and self._deny(call):
-            self.asked += self._broker.finish(call, 0)
+        is_filled = self._errors.free_blocks(0) is not None
+        if (is_filled or self._errors.is_read_only) and self._alter(call):
+            self.asked += self._broker.finish(call, 0) and is_filled
         else:
             self._broker.respond(call)
 
-    def _deny(self, call: Call) -> bool:
-        """Write a result without free space. Return False if the path is outside the disk."""
+    def _alter(self, call: Call) -> bool:
+        """Write the result under the faults. Return False if the path is outside the disk."""
         caller, (path_or_fd, buffer) = Caller(call.thread, self._container), call.arguments[:2]
         try:
             if self._names[call.number] == "fstatfs":
@@ -60,16 +63,23 @@ class FreeSpaceHandler:
                 real_path = accessible_path = caller.path(AT_FDCWD, path_or_fd, follow=True)
             if not f"{real_path}/".startswith(self._prefixes):
                 return False
-            self._broker.write(call, buffer, without_free_space(_statfs(accessible_path)))
+            self._broker.write(call, buffer, altered(_statfs(accessible_path), self._errors))
         except OSError:
             # The caller has exited or the path does not exist, so let the kernel handle the call.
             return False
         return True
 
 
-def without_free_space(content: bytes) -> bytes:
-    """Return a struct statfs with the free block counts set to zero."""
-    return content[:_FREE_AT] + _FREE.pack(0, 0) + content[_FREE_AT + _FREE.size :]
+def altered(content: bytes, errors: DiskErrors) -> bytes:
+    """Return a struct statfs as a faulty disk reports it."""
+    result = bytearray(content)
+    if (free := errors.free_blocks(*_BLOCKS.unpack_from(content, _BLOCKS_AT))) is not None:
+        _FREE.pack_into(result, _FREE_AT, free, free)
+    if errors.is_read_only:
+        _FLAGS.pack_into(
+            result, _FLAGS_AT, _FLAGS.unpack_from(content, _FLAGS_AT)[0] | os.ST_RDONLY
+        )
+    return bytes(result)
 
 
 def _statfs(path: str) -> bytes:

@@ -2,7 +2,7 @@
 
 Intercepting every write would slow down the services that never write that way. planc sees only
 the opening of a file with O_SYNC or O_DSYNC, and then looks at whether the file changes. It also
-sees a write or an `io_submit` that asks for a sync itself.
+sees a write that asks for a sync itself.
 """
 
 import contextlib
@@ -16,7 +16,6 @@ from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller
 from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
-from planc_runtime.linux.syscalls.submitted_requests import submitted_requests
 
 COUNTER = "synced writes"
 _WRITABLE = os.O_WRONLY | os.O_RDWR
@@ -57,10 +56,7 @@ class SyncedWrites:
 
     def _synced_files(self, call: Call) -> Iterator[str]:
         caller, name = Caller(call.thread), self._names[call.number]
-        if name == "io_submit":
-            requests = submitted_requests(caller, call.arguments) if self._is_faulty else ()
-            yield from (caller.opened(each.descriptor) for each in requests if each.syncs)
-        elif name not in OPEN_ARGUMENTS:
+        if name not in OPEN_ARGUMENTS:
             yield caller.opened(call.arguments[0])
         # The filter cannot read the flags of `openat2`.
         elif (flags := open_flags(caller, name, call.arguments)) & os.O_DSYNC and flags & _WRITABLE:

@@ -15,6 +15,8 @@ from typing import NamedTuple
 
 from planc_host.output_folders import is_cache_folder, is_in_scenario_folder
 from planc_runtime.backend_support.disk_errors import DiskErrors
+from planc_runtime.backend_support.file_holes import has_hole, may_have_holes
+from planc_runtime.backend_support.sparse_files import Range
 from planc_runtime.linux.host_faults.bypassing_writes import BypassingWrites
 from planc_runtime.linux.host_faults.file_content_undo_log import END
 from planc_runtime.linux.host_faults.short_writes import write_part
@@ -24,6 +26,7 @@ from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller, Cursor
 from planc_runtime.linux.syscalls.container_paths import ContainerPaths
 from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
+from planc_runtime.linux.syscalls.submitted_requests import SubmittedRequest
 
 _REMOVE_FOLDER = 0x200
 _ANONYMOUS = 0x20
@@ -43,6 +46,8 @@ class Write(NamedTuple):
     high: int
     needs_space: bool = True
     syncs: bool = False
+    reserved: Range | None = None
+    """The range that must have blocks afterwards, if it is not the one that changes."""
 
 
 class WriteInterceptor:
@@ -70,7 +75,7 @@ class WriteInterceptor:
         self._unanswered: dict[tuple[int, ...], int] = {}
         """The result of a short write that a signal has interrupted, for its repetition."""
         self.refused = self.shortened = 0
-        self.bypassing = BypassingWrites(errors, self._prefixes)
+        self.bypassing = BypassingWrites(errors)
         broker.handle(syscall_sets.WRITES, self._on_write)
         broker.handle(syscall_sets.NAMES, self._on_name)
         broker.handle((syscall_sets.SYNC,), self._on_sync)
@@ -113,17 +118,40 @@ class WriteInterceptor:
     def record_failed_sync(self, call: Call) -> None:
         """Record a sync that is about to fail with EIO."""
         caller, handle = Caller(call.thread, self._container), call.arguments[0]
+        name = syscall_sets.numbers(syscall_sets.SYNCS)[call.number]
+        if name not in ("syncfs", "msync"):
+            self.record_failed_sync_of(caller, handle)
+            return
         for journal in self._journals:
-            match syscall_sets.numbers(syscall_sets.SYNCS)[call.number]:
-                case "syncfs":
-                    for file in journal.changed_files():
-                        journal.sync_failed(file)
-                case "msync":
-                    if journal.holds(path := caller.mapped(handle)[0]):
-                        journal.sync_failed(path)
-                case _:
-                    if journal.holds(caller.target(handle)):
-                        journal.sync_failed(caller.opened(handle))
+            if name == "syncfs":
+                for file in journal.changed_files():
+                    journal.sync_failed(file)
+            elif journal.holds(path := caller.mapped(handle)[0]):
+                journal.sync_failed(path)
+
+    def record_failed_sync_of(self, caller: Caller, descriptor: int) -> None:
+        """Record that the sync of one open file is about to fail with EIO."""
+        for journal in self._journals:
+            if journal.holds(caller.target(descriptor)):
+                journal.sync_failed(caller.opened(descriptor))
+
+    def holds(self, path: str) -> bool:
+        return f"{path}/".startswith(self._prefixes)
+
+    def takes_space(self, caller: Caller, request: SubmittedRequest) -> bool:
+        """Return whether a request of `io_submit` needs more of the disk. Raises OSError."""
+        now = caller.stat(request.descriptor)
+        return request.writes and _takes_space(caller, _submitted(caller, request, now), now)
+
+    def record_submitted(self, caller: Caller, request: SubmittedRequest) -> None:
+        """Record a request of `io_submit` that is about to execute. Raises OSError."""
+        self._notice_new_files()
+        path, now = caller.target(request.descriptor), caller.stat(request.descriptor)
+        if request.writes:
+            self._record(caller, path, now, _submitted(caller, request, now))
+        elif request.syncs and (journal := self._journal_of(path)) is not None:
+            journal.seen += 1
+            journal.synced_file(caller.opened(request.descriptor), path)
 
     def _on_sync(self, call: Call) -> None:
         for journal in self._journals:
@@ -201,11 +229,6 @@ class WriteInterceptor:
     def _check_write(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
         if name == "truncate":
             return self._truncate(caller, arguments)
-        if name == "io_submit":
-            for each in self._journals:
-                each.record_untracked("written by io_submit")
-            self.bypassing.note_submission(caller, arguments)
-            return 0
         descriptor = arguments[WRITTEN_DESCRIPTOR.get(name, 0)]
         path = caller.target(descriptor)
         if not path.startswith(self._prefixes):
@@ -222,7 +245,7 @@ class WriteInterceptor:
                 journal.mapping(caller.opened(descriptor), file_stat)
             return 0
         write = _EXTENTS[name](caller, arguments, file_stat.st_size)
-        if self._errors.refuses_space and write.needs_space and write.high > file_stat.st_size:
+        if self._errors.refuses_space and _takes_space(caller, write, file_stat):
             return errno.ENOSPC
         self._record(caller, path, file_stat, write)
         return 0
@@ -246,8 +269,8 @@ class WriteInterceptor:
     # --- names --------------------------------------------------------------------------------
 
     def _check_name(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
-        if name in _MKDIR_ARGUMENTS:
-            path = path_argument(caller, arguments, *_MKDIR_ARGUMENTS[name])
+        if name in MKDIR_ARGUMENTS:
+            path = path_argument(caller, arguments, *MKDIR_ARGUMENTS[name])
             if not path.startswith(self._prefixes) or os.path.lexists(path):
                 return 0
             if self._errors.refuses_space:
@@ -285,6 +308,20 @@ class WriteInterceptor:
             journal.creating(path)
         if flags & os.O_TRUNC and os.path.isfile(path) and not flags & os.O_EXCL:
             journal.contents.changing(path, os.stat(path), 0, END)
+
+
+def _takes_space(caller: Caller, write: Write, now: os.stat_result) -> bool:
+    """Return whether a write extends its file or fills a hole."""
+    low, high = write.reserved or (write.low, write.high)
+    if not write.needs_space or high > now.st_size:
+        return write.needs_space
+    if not may_have_holes(now, low, high):
+        return False
+    descriptor = os.open(caller.opened(write.descriptor), os.O_RDONLY | os.O_CLOEXEC)
+    try:
+        return has_hole(descriptor, now, low, high)
+    finally:
+        os.close(descriptor)
 
 
 @lru_cache(maxsize=1024)
@@ -332,7 +369,7 @@ OPEN_ARGUMENTS: dict[str, tuple[int | None, int]] = {
 }
 """The indexes of the directory descriptor and the path."""
 
-_MKDIR_ARGUMENTS: dict[str, tuple[int | None, int]] = {"mkdir": (None, 0), "mkdirat": (0, 1)}
+MKDIR_ARGUMENTS: dict[str, tuple[int | None, int]] = {"mkdir": (None, 0), "mkdirat": (0, 1)}
 """New directories need space and are durable at once."""
 
 PATH_ARGUMENTS: dict[str, tuple[tuple[int | None, int], ...]] = {
@@ -380,6 +417,12 @@ def _pwritev2(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
     )
 
 
+def _submitted(caller: Caller, request: SubmittedRequest, now: os.stat_result) -> Write:
+    opened = caller.cursor(request.descriptor)
+    place = Cursor(request.offset, opened.appends or request.appends, opened.syncs or request.syncs)
+    return _write(request.descriptor, place, request.length(caller), now.st_size)
+
+
 def _at_pointer(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
     """Return the range of splice or copy_file_range, at the given offset or else at the cursor."""
     descriptor, pointer, length = arguments[2:5]
@@ -398,7 +441,7 @@ def _fallocate(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
     descriptor, mode, low, length = arguments[:4]
     if mode & ~_KEEP_SIZE:
         return Write(descriptor, low, END - 1 if mode & _MOVES else low + length, False)
-    return Write(descriptor, size, max(size, low + length))
+    return Write(descriptor, size, max(size, low + length), reserved=(low, low + length))
 
 
 _EXTENTS: dict[str, Callable[[Caller, tuple[int, ...], int], Write]] = {

@@ -30,6 +30,8 @@ class SyscallBroker:
         self._listeners: dict[int, list[tuple[SyscallRule, Callable[[Call], object]]]] = {}
         self.gate: Callable[[Call], object] = self.dispatch
         """Receives every call first. A replacement responds to it, or passes it to `dispatch`."""
+        self.screen: Callable[[Call], object] | None = None
+        """Receives the calls from `dispatch`. It responds to each, or passes it to `deliver`."""
         self.substitute: Callable[[Call], int | None] | None = None
         """May execute a call that is about to continue, and then returns its error or 0."""
         self._unanswered: dict[tuple[int, ...], int] = {}
@@ -64,6 +66,13 @@ class SyscallBroker:
         return True
 
     def dispatch(self, call: Call) -> bool:
+        """Pass a call to the screen, or else to its handler. The result is that of `deliver`."""
+        if self.screen is None:
+            return self.deliver(call)
+        self.screen(call)
+        return self._interrupted != call.id
+
+    def deliver(self, call: Call) -> bool:
         """Pass a call to its handler, if it meets the conditions. Another set may have intercepted
         it.
 

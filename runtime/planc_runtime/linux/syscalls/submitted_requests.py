@@ -4,16 +4,21 @@ import struct
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from planc_runtime.backend_support.disk_errors import Access
 from planc_runtime.linux.syscalls.caller_state import Caller
 
-_LAYOUT = struct.Struct("=12xIH2xIQQq")
+_LAYOUT = struct.Struct("=Q4xIH2xIQQq8xII")
 """The fields of a struct iocb that `SubmittedRequest` has."""
-_WRITE, _FSYNC, _FDATASYNC, _WRITE_VECTORS = 1, 2, 3, 8
-_RWF_SYNCS = 2 | 4
+_READ, _WRITE, _FSYNC, _FDATASYNC, _READ_VECTORS, _WRITE_VECTORS = 0, 1, 2, 3, 7, 8
+_RWF_SYNCS, _RWF_APPEND = 2 | 4, 0x10
+_HAS_EVENTFD = 1
 _MOST_REQUESTS = 65_536
 
 
 class SubmittedRequest(NamedTuple):
+    address: int
+    data: int
+    """The value that the program gets back in the event."""
     flags: int
     opcode: int
     descriptor: int
@@ -21,6 +26,8 @@ class SubmittedRequest(NamedTuple):
     size: int
     """The length of the buffer, or the number of vectors."""
     offset: int
+    options: int
+    result_descriptor: int
 
     @property
     def writes(self) -> bool:
@@ -30,6 +37,21 @@ class SubmittedRequest(NamedTuple):
     def syncs(self) -> bool:
         is_synced_write = self.writes and bool(self.flags & _RWF_SYNCS)
         return is_synced_write or self.opcode in (_FSYNC, _FDATASYNC)
+
+    @property
+    def appends(self) -> bool:
+        return bool(self.flags & _RWF_APPEND)
+
+    @property
+    def accesses(self) -> list[Access]:
+        reads = self.opcode in (_READ, _READ_VECTORS)
+        made = {Access.READ: reads, Access.WRITE: self.writes, Access.SYNC: self.syncs}
+        return [access for access, is_made in made.items() if is_made]
+
+    @property
+    def eventfd(self) -> int | None:
+        """The descriptor that announces the event, if the request has one."""
+        return self.result_descriptor if self.options & _HAS_EVENTFD else None
 
     def length(self, caller: Caller) -> int:
         if self.opcode == _WRITE_VECTORS:
@@ -41,7 +63,8 @@ def submitted_requests(caller: Caller, arguments: tuple[int, ...]) -> Iterator[S
     """Raises OSError."""
     _, count, pointers = arguments[:3]
     for place in range(min(count, _MOST_REQUESTS)):
-        request = caller.memory(caller.number(pointers + 8 * place) or 0, _LAYOUT.size)
+        address = caller.number(pointers + 8 * place) or 0
+        request = caller.memory(address, _LAYOUT.size)
         if len(request) < _LAYOUT.size:
             return
-        yield SubmittedRequest(*_LAYOUT.unpack(request))
+        yield SubmittedRequest(address, *_LAYOUT.unpack(request))

@@ -48,9 +48,11 @@ SYNCED_WRITES = (
     SyscallRule("openat", ((2, _O_DSYNC), (2, _FOR_WRITING))),
     SyscallRule("openat2"),
     SyscallRule("pwritev2", ((5, _RWF_SYNCS),)),
-    SyscallRule("io_submit"),
 )
 """Calls that can make writes durable without any of the `SYNCS`. O_SYNC has the bit of O_DSYNC."""
+SUBMIT = SyscallRule("io_submit")
+COLLECTS = (SyscallRule("io_getevents"), SyscallRule("io_pgetevents"))
+"""Calls that wait for the results of `SUBMIT`."""
 RINGS = (SyscallRule("io_uring_setup"),)
 """Calls after which a program could write and sync without any call that a filter sees."""
 WRITES = (
@@ -66,7 +68,6 @@ WRITES = (
     SyscallRule("truncate"),
     SyscallRule("fallocate"),
     SyscallRule("mmap", ((2, _PROT_WRITE), (3, _MAP_SHARED))),
-    SyscallRule("io_submit"),
 )
 NAMES = (
     SyscallRule("open", ((1, _CREATES_OR_TRUNCATES),)),
@@ -91,7 +92,12 @@ COMMAND_SYNCS = (SyscallRule("fsync"), SyscallRule("fdatasync"), SyscallRule("sy
 """The calls by which a command on a node makes the node's writes durable."""
 FREE_SPACE = (SyscallRule("statfs"), SyscallRule("fstatfs"))
 """Calls that query free space."""
-FILES = (*WRITES, *NAMES, SYNC, *FREE_SPACE)
+FILES = (*WRITES, SUBMIT, *NAMES, SYNC, *FREE_SPACE)
+WRITABLE_OPENS = (
+    SyscallRule("open", ((1, _FOR_WRITING),)),
+    SyscallRule("openat", ((2, _FOR_WRITING),)),
+)
+FILE_READS = tuple(map(SyscallRule, ("read", "readv", "pread64", "preadv", "preadv2")))
 
 DESCRIPTORS = (
     SyscallRule("open"),
@@ -227,6 +233,7 @@ ARCHITECTURES = {
             "symlink": 88, "symlinkat": 266, "unlink": 87, "unlinkat": 263, "rmdir": 84,
             "mkdir": 83, "mkdirat": 258, "statfs": 137, "fstatfs": 138,
             "accept": 43, "accept4": 288, "pipe2": 293, "dup": 32, "brk": 12, "mremap": 25,
+            "pread64": 17, "preadv": 295, "preadv2": 327, "io_getevents": 208, "io_pgetevents": 333,
             "read": 0, "readv": 19, "recvfrom": 45, "recvmsg": 47, "listen": 50,
             "stat": 4, "lstat": 6, "newfstatat": 262, "statx": 332, "access": 21,
             "faccessat": 269, "faccessat2": 439, "readlink": 89, "readlinkat": 267, "chdir": 80,
@@ -255,6 +262,7 @@ ARCHITECTURES = {
             "renameat2": 276, "linkat": 37, "symlinkat": 36, "unlinkat": 35, "mkdirat": 34,
             "statfs": 43, "fstatfs": 44, "accept": 202, "accept4": 242, "pipe2": 59, "dup": 23,
             "brk": 214, "mremap": 216,
+            "pread64": 67, "preadv": 69, "preadv2": 286, "io_getevents": 4, "io_pgetevents": 292,
             "read": 63, "readv": 65, "recvfrom": 207, "recvmsg": 212, "listen": 201,
             "newfstatat": 79, "statx": 291, "faccessat": 48, "faccessat2": 439, "readlinkat": 78,
             "chdir": 49, "execve": 221, "execveat": 281, "fchmodat2": 452,
@@ -274,8 +282,10 @@ def calls_for(what: Mapping[str, Any] | None) -> tuple[SyscallRule, ...]:
     """Return the calls to intercept; see `HostFaultInjector.watch`."""
     requested = what or {}
     return (
-        *(SYNCS + SYNCED_WRITES + RINGS if "syncs" in requested else ()),
+        *((*SYNCS, *SYNCED_WRITES, SUBMIT, *COLLECTS, *RINGS) if "syncs" in requested else ()),
         *(FILES if "data" in requested else ()),
+        *(WRITABLE_OPENS if "writable_opens" in requested else ()),
+        *(FILE_READS if "file_reads" in requested else ()),
         *(COMMAND_SYNCS if "command_syncs" in requested else ()),
         *(ACCESSES if "accesses" in requested else ()),
         *(MESSAGES if "steps" in requested else ()),

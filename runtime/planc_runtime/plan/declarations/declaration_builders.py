@@ -353,7 +353,7 @@ def token(
 
 
 def ramp(start: Any, end: Any, over: Any) -> Ramp:
-    """Change a rate linearly over a number of seconds."""
+    """Change a rate or a number of clients linearly over a number of seconds."""
     return Ramp(start, end, over)
 
 
@@ -472,9 +472,9 @@ def forward_to(cluster: Cluster, port: str | None = None) -> Forwarding:
     return Forwarding(cluster, port)
 
 
-def route(method: str, path: str, *replies: MockReply) -> MockRoute:
+def route(method: str, path: str, *replies: MockReply, per: Any = None) -> MockRoute:
     """Declare the responses of a mock to one method and path."""
-    return MockRoute(method, path, replies)
+    return MockRoute(method, path, replies, per)
 
 
 def mock(

@@ -429,6 +429,8 @@ class MockRoute:
     method: str
     path: str
     replies: tuple[MockReply, ...]
+    per: Any = None
+    """Requests with the same value share a place in the sequence."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -37,6 +37,31 @@ class TestDisks:
         await fault.heal()
         assert await cluster.request("n1", "write f x") == "x"
 
+    @scenario("fill_disk_to")
+    async def test_a_disk_shows_its_share_and_takes_writes(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        await _set(cluster, DiskRule(used=0.97))
+        assert await cluster.request("n1", "used") == "97%"
+        assert await cluster.request("n1", "write f x") == "x"
+
+    @scenario("fail_writes")
+    async def test_a_read_only_disk_serves_only_reads(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        await cluster.request("n1", "write f x")
+        fault = await _set(cluster, DiskRule(read_only=True))
+        assert (await cluster.request("n1", "write f y")).startswith("error 30")
+        assert await cluster.request("n1", "read f") == "x"
+        await fault.heal()
+        assert await cluster.request("n1", "write f y") == "y"
+
+    @scenario("slow_reads", "slow_writes")
+    async def test_slow_reads_and_writes_end_late(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        await _set(cluster, DiskRule(write_delay=0.2))
+        assert await cluster.timed("n1", "write f x") >= 0.2
+        await _set(cluster, DiskRule(read_delay=0.2))
+        assert await cluster.timed("n1", "read f") >= 0.2
+
     @scenario("fail_fsync")
     async def test_a_failing_fsync_returns_an_error_until_healed(
         self, cluster: ClusterFixture

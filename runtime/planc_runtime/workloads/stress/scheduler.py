@@ -14,6 +14,7 @@ from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.stress.dispatcher import Dispatcher, Turn
 from planc_runtime.workloads.stress.gatherer import BeatRandom, Gatherer
 from planc_runtime.workloads.stress.generator import ClumpGenerator
+lazy from planc_runtime.workloads.client_ramp import ClientRamp
 
 
 class ClumpSender(Sender):
@@ -91,12 +92,28 @@ class _ClosedLoop(_OpenLoop):
 
     _cycles = 0
     """The number of clients that would still be sending or thinking in the declared load."""
+    _ramp: ClientRamp | None = None
 
     def begin(self, clients: Sequence[Client], over: float) -> None:
         super().begin(clients, over)
         self._cycles = len(clients)
-        for _ in clients:
-            self._on_due(self._began)
+        if self._run.spec.client_ramp is None:
+            for _ in clients:
+                self._on_due(self._began)
+        else:
+            self._ramp = ClientRamp(self._run, self._retire)
+            self._ramp.begin([lambda: self._on_due(self._run.clock())] * len(clients), over)
+
+    def stop(self) -> None:
+        super().stop()
+        if self._ramp is not None:
+            self._ramp.cancel()
+
+    def _retire(self) -> None:
+        self._cycles -= 1
+        self._stopped |= not self._cycles
+        self._gatherer.flush()
+        self._finish_if_idle()
 
     def _after(self, turn: Turn, now: float, back_off: float) -> None:
         # The time for which the operation was held counts as thinking, which keeps the rate.
@@ -110,10 +127,12 @@ class _ClosedLoop(_OpenLoop):
     def _on_due(self, due: float) -> None:
         run = self._run
         if self._stopped or due >= self._end or run.load.offered >= run.spec.most:
-            self._cycles -= 1
-            self._stopped |= not self._cycles
-            self._gatherer.flush()
-            self._finish_if_idle()
+            self._retire()
+            if self._ramp is not None and due < self._end:
+                self._ramp.cancel()
+            return
+        if self._ramp is not None and self._ramp.sheds(due):
+            self._retire()
             return
         run.load.offered += 1
         cycle = run.spec.think + self._dispatcher.usual_duration()

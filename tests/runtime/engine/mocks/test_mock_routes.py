@@ -24,6 +24,20 @@ from planc_runtime.engine.mocks.server import matched
         ("/v{id}_small", "/v7_small", {"id": "7"}),
         ("/v{id}_small", "/v7_large", None),
         ("/café/*", "/caf%C3%A9/a/b", {}),
+        ("/items", "/items?page=2", {}),
+        ("/items?page=2", "/items", None),
+        ("/items?page=2", "/items?page=20", None),
+        ("/items?page=2", "/items?subpage=2", None),
+        ("/items?page=2&kind=a", "/items?kind=a&x=&page=2", {}),
+        ("/items?page=2&kind=a", "/items?page=2", None),
+        ("/items?tag=b", "/items?tag=a&tag=b", {}),
+        ("/{id}?next={url}&x=1", "/7?x=1&next=%2Fa%2Fb%26c", {"id": "7", "url": "/a/b&c"}),
+        ("/items?kind={kind}", "/items?kind=", None),
+        ("/items?q=a b", "/items?q=a+b", {}),
+        ("/items?q=a%20%2A", "/items?q=a+b", None),
+        ("/items?q=a:b", "/items?q=a%3Ab", {}),
+        ("/items?debug", "/items?debug", {}),
+        ("/items?debug", "/items?debug=1", {}),
     ],
 )
 def test_only_a_parameter_matches_other_text(tmp_path, monkeypatch, route, path, names):
@@ -34,5 +48,6 @@ def test_only_a_parameter_matches_other_text(tmp_path, monkeypatch, route, path,
     (tmp_path / "plans/p.plan").write_text(text, "utf-8")
     assert main(["compile"]) == 0
     [compiled] = runpy.run_path("generated/test_p.py")["shop"].routes
+    path, _, query = path.partition("?")
 
-    assert matched(compiled, {"method": "GET", "path": path}) == names
+    assert matched(compiled, {"method": "GET", "path": path, "query": query}) == names

@@ -18,7 +18,8 @@ pytestmark = pytest.mark.system
 
 EVERYTHING = {
     "slow_disk", "fail_fsync", "skew", "jump", "drift", "exhaust_files", "limit_memory",
-    "throttle_cpu", "flip_bits", "at_step", "fill_disk", "lose_unsynced",
+    "throttle_cpu", "flip_bits", "at_step", "fill_disk", "lose_unsynced", "fill_disk_to",
+    "fail_writes", "slow_reads", "slow_writes",
 }  # fmt: skip
 
 

@@ -120,21 +120,12 @@ def test_a_node_may_begin_on_a_full_disk(tmp_path: Path, mark: str) -> None:
 
 
 BYPASSING = r"""
-import ctypes, mmap, os, platform, struct, sys
+import mmap, os, sys
 
-libc, context = ctypes.CDLL(None), ctypes.c_long()
-SETUP, SUBMIT, AWAIT = (206, 209, 208) if platform.machine() == "x86_64" else (0, 2, 4)
-libc.syscall(SETUP, 8, ctypes.byref(context))
 file = os.open("f", os.O_RDWR | os.O_CREAT)
 os.write(file, b"x" * 8192)
 os.truncate(file, 1 << 20)
 pages = mmap.mmap(file, 0)
-
-def submit(offset):
-    data = ctypes.create_string_buffer(b"y")
-    request = struct.pack("16xH2xIQQq16x", 1, file, ctypes.addressof(data), 1, offset)
-    assert libc.syscall(SUBMIT, context, 1, ctypes.byref(ctypes.c_char_p(request))) == 1
-    libc.syscall(AWAIT, context, 1, 1, ctypes.create_string_buffer(32), None)
 
 def store(offset):
     pages[offset] = 1
@@ -142,28 +133,26 @@ def store(offset):
 store(1 << 18)
 print("ready", flush=True)
 for line in os.fdopen(os.open("orders", os.O_RDWR)):
-    {"submit": submit, "store": store}[sys.argv[1]](int(sys.argv[2]))
+    store(int(sys.argv[1]))
     print(line.strip(), "append:done", flush=True)
 """
 
 
 @pytest.mark.parametrize(
-    ("how", "offset", "way"),
+    ("offset", "way"),
     [
-        ("submit", 1 << 20, "io_submit"),
-        ("submit", 0, None),
-        ("store", (1 << 20) - 1, "mapped"),
-        ("store", 0, None),
+        ((1 << 20) - 1, "mapped"),
+        (0, None),
     ],
 )
 def test_a_write_that_takes_space_unrefused_makes_the_fault_indeterminate(
-    tmp_path: Path, mark: str, how: str, offset: int, way: str | None
+    tmp_path: Path, mark: str, offset: int, way: str | None
 ) -> None:
     async def scenario(world: Any) -> Evidence:
         stage = Stage(world, mark)
         node = stage.place("n1")
         os.mkfifo(node.placement.data / "orders")
-        await node.start(stage.launch("n1", sys.executable, "-c", BYPASSING, how, str(offset)))
+        await node.start(stage.launch("n1", sys.executable, "-c", BYPASSING, str(offset)))
         await line_in(node.placement.log, "ready")
         lease = await world.set_disk("n1", DiskRule(full=True))
         await _order(node, "during")

@@ -69,9 +69,9 @@ for line in os.fdopen(os.open("orders", os.O_RDWR)):
     print(line.strip(), "done", flush=True)
 """
 IS_BYPASSED = {
-    **dict.fromkeys(("plain", "device", "openat2", "submit"), False),
-    **dict.fromkeys(("log", "replace", "flag"), True),
-    **dict.fromkeys(("synced-openat2", "synced-submit", "submit-sync"), True),
+    **dict.fromkeys(("plain", "device", "openat2"), False),
+    **dict.fromkeys(("log", "replace", "flag", "synced-openat2"), True),
+    **dict.fromkeys(("submit", "synced-submit", "submit-sync"), False),
 }
 
 

@@ -205,6 +205,7 @@ def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
                        lines=(line(a, old), line(b, new)), caveat=caveat)  # fmt: skip
     compare_timeouts(differ, old, new)
     compare_workload_rates(differ, old, new)
+    compare_client_ramps(differ, old, new)
     if dict(old.mix) != dict(new.mix):
         sent = shares(differ.old, old), shares(differ.new, new)
         verdict = NEUTRAL if sent[0] == sent[1] else workload_comparison.compare_mixes(*sent)
@@ -287,6 +288,19 @@ def compare_workload_rates(differ: Differ, old: m.Workload, new: m.Workload) -> 
         for side, each in ((differ.old, a), (differ.new, b))
     )
     differ.add(verdict, "load", subject, a, b, texts=(texts[0], texts[1]),
+               lines=(line(a, old), line(b, new)),
+               caveat=stricter_edit_caveats.heavier_load)  # fmt: skip
+
+
+def compare_client_ramps(differ: Differ, old: m.Workload, new: m.Workload) -> None:
+    if differ.same(old.client_ramp, new.client_ramp, EMPTY_SCOPE):
+        return
+    a, b = (
+        e.client_ramp or (m.Rate(span=e.clients.span, start=e.clients) if e.clients else None)
+        for e in (old, new)
+    )
+    differ.add(compare_rates(differ, a, b, EMPTY_SCOPE) or DIFFERENT, "load",
+               f"the ramp of the clients of `{new.name}`", a, b,
                lines=(line(a, old), line(b, new)),
                caveat=stricter_edit_caveats.heavier_load)  # fmt: skip
 

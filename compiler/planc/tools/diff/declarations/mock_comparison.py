@@ -51,7 +51,7 @@ def _precedences(mock: m.Mock) -> set[tuple[object, object]]:
 def _compare_replies(differ: Differ, old: m.MockRoute, new: m.MockRoute) -> Verdict:
     fails = [[each for each in route.replies if _is_failure(each)] for route in (old, new)]
     successes = [[each for each in route.replies if not _is_failure(each)] for route in (old, new)]
-    if len(successes[0]) != len(successes[1]):
+    if len(successes[0]) != len(successes[1]) or not differ.same(old.per, new.per, Scope()):
         return DIFFERENT
     shares = [sum(each.probability or 0.0 for each in side) for side in fails]
     verdicts = [by_size(shares[0], shares[1], STRONGER)]

@@ -50,12 +50,13 @@ _RANKED: dict[type[Part], str] = {
     m.NormalLinks: "delay jitter loss rate",
     m.Client: "timeout lease has_sessions unknown_on fail_on ok_on absent_on absent_when route "
     "operations",
-    m.Workload: "clients think operations timeout rate mix keys values steps nodes subscribers",
+    m.Workload: "clients client_ramp think operations timeout rate mix keys values steps nodes "
+    "subscribers",
     m.Rate: "start end over",
     m.Keys: "count distribution parameter",
     m.FaultDeclaration: "parameters body place watched repeated",
     m.Mock: "routes",
-    m.MockRoute: "method path replies",
+    m.MockRoute: "method path replies per",
     m.StateMachine: "transitions",
     m.Schedule: "interleavings",
     # Statements

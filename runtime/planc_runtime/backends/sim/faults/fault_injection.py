@@ -171,7 +171,8 @@ class FaultMixin:
             description = f"disk of {node} healed at {self.loop.now:.3f} s: {effect.summary}"
             return replace(_qualify_evidence(disk, installed(description, **counts)), effect=effect)
 
-        proof = f"disk of {node} since {self.loop.now:.3f} s: {_describe_disk_rule(rule)}"
+        described = fault_effect_reports.describe_disk_rule(rule)
+        proof = f"disk of {node} since {self.loop.now:.3f} s: {described}"
         return self._keep(SimFaultHandle(installed(proof), undo))
 
     async def lose_unsynced(self, node: str) -> Evidence:
@@ -309,14 +310,3 @@ def _qualify_evidence(disk: Disk, proof: Evidence) -> Evidence:
         "disk",
         **proof.data,
     )
-
-
-def _describe_disk_rule(rule: DiskRule) -> str:
-    if rule.outcome is not None:
-        return fault_effect_reports.describe_single_error(rule)
-    parts = [
-        "it is full" if rule.full else "",
-        f"every sync takes {rule.delay * 1000:g} ms longer" if rule.delay else "",
-        "every sync fails with EIO" if rule.fail_sync else "",
-    ]
-    return ", ".join(part for part in parts if part)

@@ -39,12 +39,13 @@ def _statistics(process: Process) -> os.statvfs_result:
     """Return the statistics of a 16 GiB disk that holds the node's files."""
     disk = process.host.disk
     sizes = _sizes(disk.root)
-    left = 0 if disk.errors.full else max(0, _BLOCKS - sum(-(-size // _BLOCK) for size in sizes))
-    if disk.errors.full:
+    if (left := disk.errors.free_blocks(_BLOCKS)) is None:
+        left = max(0, _BLOCKS - sum(-(-size // _BLOCK) for size in sizes))
+    else:
         disk.counts["asked"] += 1
-    inodes = max(0, _FILES - len(sizes))
+    inodes, flags = max(0, _FILES - len(sizes)), os.ST_RDONLY * disk.errors.is_read_only
     return os.statvfs_result(
-        (_BLOCK, _BLOCK, _BLOCKS, left, left, _FILES, inodes, inodes, 0, _LONGEST_NAME)
+        (_BLOCK, _BLOCK, _BLOCKS, left, left, _FILES, inodes, inodes, flags, _LONGEST_NAME)
     )
 
 

@@ -1,5 +1,5 @@
-"""Patches that route the write, sync, truncate, dup and close calls of `os` through the simulated
-disk.
+"""Patches that route the read, write, sync, truncate, dup and close calls of `os` through the
+simulated disk.
 """
 
 import ctypes
@@ -13,6 +13,7 @@ from collections.abc import Callable
 from typing import Any
 
 from planc_host.system_calls.descriptors import SYNC_COMMANDS
+from planc_runtime.backend_support.disk_errors import Access
 from planc_runtime.backends.sim.faults.io_steps import file_step
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
@@ -21,6 +22,7 @@ from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.storage import file_calls
 from planc_runtime.backends.sim.storage.file_descriptors import (
     Descriptor,
+    admit,
     descriptor_of,
     descriptors,
     open_path,
@@ -40,6 +42,7 @@ def apply(patches: Patches) -> None:
         "close": _close,
         "dup": lambda process, number: _duplicated(process, number, real.dup(number)),
         "dup2": _dup2,
+        **{name: _wrap_read(name) for name in ("pread", "readv", "preadv", "readinto")},
         "write": _write,
         "pwrite": _pwrite,
         "writev": _writev,
@@ -98,6 +101,16 @@ def _control(process: Process, fd: Any, command: int, *args: Any) -> Any:
 
 def _number(fd: Any) -> int:
     return fd if isinstance(fd, int) else int(fd.fileno())
+
+
+def _wrap_read(name: str) -> Callable[..., Any]:
+    """`os.read` also waits for pipes, so `sockets` patches it."""
+
+    def read(process: Process, number: int, *args: Any) -> Any:
+        admit(process, Access.READ, number)
+        return getattr(real, name)(number, *args)
+
+    return read
 
 
 @file_step(file_calls.writing)
@@ -173,6 +186,7 @@ def _sendfile(process: Process, out_fd: int, in_fd: int, offset: int | None, cou
     if process.loop.sockets.at(out_fd) is not None:
         # Callers fall back to send(), as they do for a file that sendfile(2) cannot read.
         raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
+    admit(process, Access.READ, in_fd)
     descriptor = descriptor_of(process, out_fd)
     if descriptor is not None:
         descriptor.require_space(1)
@@ -194,6 +208,7 @@ def _wrap_copy(name: str) -> Callable[..., int]:
         *args: Any,
         **keywords: Any,
     ) -> int:
+        admit(process, Access.READ, src)
         descriptor = _before_write(process, dst, count, offset_dst)
         call = getattr(real, name)
         copied: int = call(src, dst, count, offset_src, offset_dst, *args, **keywords)
@@ -218,6 +233,7 @@ def _fallocate(process: Process, number: int, offset: int, length: int) -> None:
 )
 def _truncate(process: Process, path: Any, length: int) -> None:
     if isinstance(path, int):
+        admit(process, Access.CHANGE, path)
         descriptor = descriptor_of(process, path)
         real.ftruncate(path, length)
         if descriptor is not None:

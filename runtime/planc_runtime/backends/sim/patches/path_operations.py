@@ -9,9 +9,11 @@ import errno
 import io
 import os
 from collections.abc import Callable
+from contextlib import AbstractContextManager
 from functools import partial
 from typing import Any
 
+from planc_runtime.backend_support.disk_errors import Access
 from planc_runtime.backends.sim.faults.io_steps import FileCall, file_step
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.processes.current_process import PROCESS
@@ -22,6 +24,7 @@ from planc_runtime.backends.sim.storage.file_descriptors import (
     WRITING_MODES,
     Descriptor,
     NodeFile,
+    admit,
     descriptors,
     open_path,
     unlink_before_rename,
@@ -207,11 +210,18 @@ def _unlinking(process: Process, path: Any, *, dir_fd: int | None = None) -> Fil
     return file_calls.on_name(Verb.REMOVES, absolute_path(process, path, dir_fd))
 
 
+def _changing(process: Process, *paths: str) -> AbstractContextManager[None]:
+    """Surround a call that changes names. Raises the error of a faulty disk."""
+    for path in paths:
+        admit(process, Access.CHANGE, os.path.dirname(path))
+    return process.host.disk.renaming(*paths)
+
+
 @file_step(_renaming)
 def _rename(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
     old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
     new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
-    with process.host.disk.receiving(old, new), process.host.disk.renaming(old, new):
+    with process.host.disk.receiving(old, new), _changing(process, old, new):
         unlink_before_rename(old, new)
         real.rename(old, new, **dir_fds)
 
@@ -220,7 +230,7 @@ def _rename(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
 def _link(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
     old = absolute_path(process, src, dir_fds.get("src_dir_fd"))
     new = absolute_path(process, dst, dir_fds.get("dst_dir_fd"))
-    with process.host.disk.receiving(old, new), process.host.disk.renaming(new):
+    with process.host.disk.receiving(old, new), _changing(process, new):
         real.link(old, new, **dir_fds)
 
 
@@ -228,28 +238,29 @@ def _link(process: Process, src: Any, dst: Any, **dir_fds: Any) -> None:
 def _symlink(process: Process, src: Any, dst: Any, *args: Any, **dir_fds: Any) -> None:
     """Create a symbolic link. The target is unchanged, because it is relative to the link."""
     new = absolute_path(process, dst, dir_fds.get("dir_fd"))
-    with process.host.disk.renaming(new):
+    with _changing(process, new):
         real.symlink(src, new, *args, **dir_fds)
 
 
 @file_step(_unlinking)
 def _unlink(process: Process, path: Any, *, dir_fd: int | None = None) -> None:
     name = absolute_path(process, path, dir_fd)
-    with process.host.disk.renaming(name):
+    with _changing(process, name):
         real.unlink(name)
 
 
 @file_step(_unlinking)
 def _rmdir(process: Process, path: Any, *, dir_fd: int | None = None) -> None:
     name = absolute_path(process, path, dir_fd)
-    with process.host.disk.renaming(name):
+    with _changing(process, name):
         real.rmdir(name)
 
 
 def _mkdir(process: Process, path: Any, mode: int = 0o777, *, dir_fd: int | None = None) -> None:
     name, disk = absolute_path(process, path, dir_fd), process.host.disk
     if disk.holds(name) and status(name) is None:
-        disk.require_space(1, 0)
+        admit(process, Access.CHANGE, os.path.dirname(name))
+        disk.require_space()
     real.mkdir(name, mode)
     disk.made_folder(name)
 

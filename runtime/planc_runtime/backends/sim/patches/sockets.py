@@ -13,6 +13,7 @@ from typing import Any
 
 from planc_host.platform_support import MACOS, host_system
 from planc_host.system_calls.error_texts import error_number
+from planc_runtime.backend_support.disk_errors import Access
 from planc_runtime.backends.sim.networking import dns, socket_calls
 from planc_runtime.backends.sim.networking.raw_tcp import RawStream
 from planc_runtime.backends.sim.networking.sockets import LINGER
@@ -20,6 +21,7 @@ from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.processes.current_process import PROCESS
 from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.scheduling.readiness import HELP, Watch
+from planc_runtime.backends.sim.storage.file_descriptors import admit
 from planc_runtime.backends.sim.storage.real_filesystem import status
 from planc_runtime.backends.sim.unsupported import unsupported_function
 
@@ -47,6 +49,7 @@ def apply(patches: Patches) -> None:
         found = status(number)
         if found is not None and stat.S_IFMT(found.st_mode) in (0, stat.S_IFIFO):
             _await_real(process, number, None if os.get_blocking(number) else 0)
+        admit(process, Access.READ, number)
         return read(number, size)
 
     patches.function(os, "read", per_process(read, read_when_ready, nodes_only=True))

@@ -3,12 +3,13 @@
 import ctypes
 import os
 
+from planc_runtime.backend_support.disk_errors import Access
 from planc_runtime.backends.sim.faults.io_steps import file_step
 from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.sqlite.c_api import IOERR_READ, IOERR_SHORT_READ, OK
 from planc_runtime.backends.sim.sqlite.locks import Locks
 from planc_runtime.backends.sim.storage import file_calls
-from planc_runtime.backends.sim.storage.file_descriptors import Descriptor, open_path
+from planc_runtime.backends.sim.storage.file_descriptors import Descriptor, admit, open_path
 from planc_runtime.backends.sim.storage.real_filesystem import path_of, real
 from planc_vocabulary.io_steps import Verb
 
@@ -36,7 +37,8 @@ class DatabaseFile:
     def read(self, into: int, count: int, offset: int) -> int:
         if not self.open:
             return IOERR_READ
-        data = _pread(self.number, count, offset)
+        admit(self.process, Access.READ, self.number)
+        data = real.pread(self.number, count, offset)
         ctypes.memmove(into, data, len(data))
         if len(data) < count:
             ctypes.memset(into + len(data), 0, count - len(data))
@@ -58,6 +60,7 @@ class DatabaseFile:
     def truncate(self, size: int) -> None:
         self._open_for_writing()
         if self.open:
+            admit(self.process, Access.CHANGE, self.number)
             _ftruncate(self.number, size)
             self.descriptor.truncated()
 
@@ -93,4 +96,4 @@ class DatabaseFile:
         self.close()
 
 
-_pread, _pwrite, _ftruncate, _fstat, _close = os.pread, os.pwrite, os.ftruncate, os.fstat, os.close
+_pwrite, _ftruncate, _fstat, _close = os.pwrite, os.ftruncate, os.fstat, os.close

@@ -107,9 +107,9 @@ class Disk:
         self.errors.set(error_state(self._rules))
         self.delay = sum(rule.delay for rule in self._rules)
 
-    def require_space(self, end: int, size: int) -> None:
-        """Raise ENOSPC when a write up to `end` would grow a file on a full disk."""
-        if self.is_write_held or (end > size and self.errors.refuses_space):
+    def require_space(self, *, takes_more: bool = True) -> None:
+        """Raise ENOSPC on a full disk. A held write is refused even if it only overwrites."""
+        if self.is_write_held or (takes_more and self.errors.refuses_space):
             self.refuse()
 
     def refuse(self) -> NoReturn:

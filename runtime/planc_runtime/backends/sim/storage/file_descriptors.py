@@ -14,6 +14,7 @@ from typing import Any
 from planc_host.path_containment import is_below
 from planc_host.system_calls.descriptors import is_nameless
 from planc_host.system_calls.paths import IGNORES_LETTER_CASE
+from planc_runtime.backend_support.disk_errors import REJECTED, Access
 from planc_runtime.backends.sim.faults.io_steps import file_step
 from planc_runtime.backends.sim.processes.process import Process
 from planc_runtime.backends.sim.scheduling import blocking_retry_loops
@@ -24,6 +25,7 @@ from planc_runtime.backends.sim.storage.real_filesystem import key_of, real, res
 from planc_runtime.backends.sim.storage.serialized_buffers import serialized
 from planc_runtime.backends.sim.unsupported import raise_unsupported
 from planc_vocabulary.io_steps import Verb
+lazy from planc_runtime.backend_support.file_holes import has_hole, may_have_holes
 
 WRITING_MODES = frozenset("wax+")
 WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
@@ -88,6 +90,7 @@ class Descriptor:
     @file_step(lambda self: file_calls.on_file(Verb.SYNCS, self.number))
     def sync(self) -> None:
         """Implement fsync, fdatasync and msync."""
+        admit(self.process, Access.SYNC, self.number)
         if not begin_sync(self.process, self._drop_dirty_pages):
             return
         if stat.S_ISDIR(self.mode):
@@ -114,6 +117,7 @@ class Descriptor:
         """Return the length that fits, or raise ENOSPC. None is the descriptor's own offset."""
         if not self.disk.errors.affects_writes or not stat.S_ISREG(self.mode):
             return length
+        admit(self.process, Access.WRITE, self.number)
         size = self.size()
         if offset is None:
             offset = real.lseek(self.number, 0, os.SEEK_CUR)
@@ -122,11 +126,17 @@ class Descriptor:
         if is_divisible and (part := self.disk.shorten(offset, offset + length, size)):
             return part
         try:
-            self.disk.require_space(offset + length, size)
+            self.disk.require_space(takes_more=self._takes_space(offset, offset + length))
         except OSError:
             blocking_retry_loops.denied(self.process)
             raise
         return length
+
+    def _takes_space(self, low: int, high: int) -> bool:
+        found = real.fstat(self.number)
+        if high > found.st_size:
+            return True
+        return may_have_holes(found, low, high) and has_hole(self.number, found, low, high)
 
     def wrote(self, count: int, data: Any = None, offset: int | None = None) -> None:
         """Record that `count` bytes were written, at an offset or up to the descriptor's own."""
@@ -152,6 +162,26 @@ class Descriptor:
         if self.file is not None:
             self.file.truncated(self.size())
             self.file.modified = self.process.wall_now()
+
+
+def admit(process: Process, access: Access, file: str | int) -> None:
+    """Delay a call or raise its error, if the file or the folder is on a faulty disk."""
+    disk = process.host.disk
+    if not disk.errors.affects_accesses or process.dead or not _is_on(disk, file):
+        return
+    if delay := disk.errors.delay_of(access):
+        disk.counts[access.value] += 1
+        process.occupy(delay)
+    if error := disk.errors.error_of(access):
+        disk.counts[REJECTED] += 1
+        blocking_retry_loops.denied(process)
+        raise OSError(error, os.strerror(error))
+
+
+def _is_on(disk: Disk, file: str | int) -> bool:
+    found = status(file)
+    is_stored = found is not None and stat.S_IFMT(found.st_mode) in (stat.S_IFREG, stat.S_IFDIR)
+    return is_stored and disk.holds(resolved(file))
 
 
 def begin_sync(process: Process, on_failure: Callable[[], None] = lambda: None) -> bool:
@@ -187,6 +217,10 @@ def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int
     if not flags & WRITING_FLAGS:
         return int(real.open(path, flags, mode))
     disk, found = process.host.disk, status(path)
+    if found is None and flags & os.O_CREAT:
+        admit(process, Access.CHANGE, os.path.dirname(path))
+    elif flags & WRITING_FLAGS != os.O_CREAT:
+        admit(process, Access.CHANGE, path)
     file = None if found is None else disk.touch(path, found)
     exclusive = flags & os.O_CREAT and flags & os.O_EXCL
     if found is not None and file is not None and flags & os.O_TRUNC and not exclusive:
@@ -273,6 +307,18 @@ class NodeFile(io.FileIO):
             descriptors[number] = self._descriptor
         process.adopt(self)
 
+    def read(self, size: int | None = -1, /) -> bytes:
+        admit(self.process, Access.READ, self.fileno())
+        return super().read(size)
+
+    def readall(self) -> bytes:
+        admit(self.process, Access.READ, self.fileno())
+        return super().readall()
+
+    def readinto(self, buffer: Any, /) -> int:
+        admit(self.process, Access.READ, self.fileno())
+        return super().readinto(buffer)
+
     @file_step(lambda self, data: file_calls.on_file(Verb.WRITES, self.fileno(), data))
     def write(self, data: Any) -> int:
         descriptor = self._descriptor
@@ -289,6 +335,7 @@ class NodeFile(io.FileIO):
     def truncate(self, size: int | None = None) -> int:
         if self._descriptor.process.dead:
             return 0
+        admit(self.process, Access.CHANGE, self.fileno())
         end = super().truncate(size)
         self._descriptor.truncated()
         return end

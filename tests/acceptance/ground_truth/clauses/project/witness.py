@@ -135,6 +135,9 @@ class Witness:
     async def sync(self, *_):
         self.append("synced", "x" * 10_000)
 
+    async def stored(self, *_):
+        return (self.data / "wal").read_text()
+
     async def resolve(self, name, *_):
         found = await asyncio.get_running_loop().getaddrinfo(name, 8000, family=socket.AF_INET)
         return found[0][4][0]
