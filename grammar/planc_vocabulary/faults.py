@@ -23,6 +23,8 @@ from planc_vocabulary.fault_definition import (
 
 SENDABLE_SIGNALS = ("HUP", "USR1", "USR2", "WINCH")
 """The signals that `send` accepts. Programs usually handle them and keep running."""
+ERROR_STATUSES = range(400, 600)
+"""The HTTP statuses with which requests can be refused."""
 HOOKS = "hooks"
 """The pseudo-capability of faults that the service implements itself through a hook."""
 HOOKED_FAULTS = ("crash", "stop", "restart", "pause")
@@ -220,6 +222,14 @@ FAULTS: dict[str, FaultDefinition] = {
             effect=EffectCounter("connections that were refused"),
             on_sim=exact("a SYN gets an RST"),
             on_local=exact("RST from the target's firewall"),
+        ),
+        FaultDefinition(
+            "refuse_requests", "refuse {share} of requests to {nodes} with {status}", "link",
+            "refuse_requests", "percent", larger="harder", traits=Trait.NEEDS_PROCESS,
+            title="a refused request", hunted=Hunted.IN_INCIDENTS,
+            effect=EffectCounter("HTTP requests that were refused"),
+            on_sim=exact("the network answers, and resets the target's end"),
+            on_local=exact("the switch answers, and resets the target's end"),
         ),
         FaultDefinition(
             "cut", "cut connections of {nodes}", "link", "cut", lasts=False, function=True,
@@ -493,7 +503,7 @@ SELF_HEALING = kinds_with(Trait.RESTARTS) | {kind for kind, e in FAULTS.items() 
 BETWEEN_SIDES = frozenset(kind for kind in PARTITIONS if FAULTS[kind].slots.count("nodes") > 1)
 """The partitions whose statement names each side."""
 RANDOM_FAULTS = frozenset(kind for kind in kinds_of("link") if FAULTS[kind].amount == "percent")
-"""The faults that hit a share of the packets."""
+"""The faults that hit a share of the packets or requests."""
 CLOCK_SHIFTS = frozenset(kind for kind in kinds_of("clock") if FAULTS[kind].amount == "duration")
 """The faults that set the wall clock to another time, instead of changing its speed."""
 DAMAGING = frozenset(kind for kind in kinds_of("disk") if not FAULTS[kind].lasts)

@@ -1092,6 +1092,7 @@ module.exports = grammar({
       $.limit,
       $.flap,
       $.refuse,
+      $.refuse_requests,
       $.cut,
       $.cut_silently,
       $.cut_mid_reply,
@@ -1169,6 +1170,8 @@ module.exports = grammar({
     flap: $ => seq('flap', $._links, 'every', $._expr),
 
     refuse: $ => seq('refuse', 'connections', 'to', $.targets, optional(seq('from', $.targets))),
+
+    refuse_requests: $ => seq('refuse', $._expr, 'of', $.name, 'to', $.targets, 'with', $._expr),
 
     cut: $ => seq('cut', 'connections', 'of', $.targets),
 

@@ -101,6 +101,7 @@ def _fault(row: FaultDefinition) -> Form:
         "nodes": "NODES",
         "links": "links of NODES",
         "pattern": '"PATTERN"',
+        "status": "NUMBER",
         "period": "DURATION",
     }
     amount = (row.amount or "value").upper()

@@ -606,6 +606,7 @@ class Fault(Node):
     period, or signal name as a string.
     """
     pattern: Expr | None = None
+    """Its files, the name that it moves, or the status with which it refuses requests."""
     duration: Expr | None = None
     every: Expr | None = None
     version: Version | None = None

@@ -53,6 +53,9 @@ class IncidentFault:
     shift: int = 0
     """How far it sets clocks ahead."""
     bits: int = 0
+    percent: int = 0
+    status: int = 0
+    """The HTTP status with which it refuses that percentage of the requests."""
     spares_metadata: bool = False
     """Whether damage leaves the small files intact, whose loss a node would notice at once."""
     follows_lag: bool = False

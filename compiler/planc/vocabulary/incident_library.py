@@ -132,6 +132,7 @@ def _steps(fault: IncidentFault) -> Iterator[tuple[int, str]]:
     kind, target = fault.kinds[0], "callers" if fault.hits_callers else "service"
     sides = iter((target, "callers"))
     slots = {"links": f"links of {target}", "delay": duration_text(fault.delay)}
+    slots |= {"share": f"{fault.percent}%", "status": str(fault.status)}
     if kind in _STARTS:
         yield fault.at, _STARTS[kind].format(target=target)
     else:

@@ -205,6 +205,14 @@ RECREATED_KEYS = Incident(
 """Without the reset, a watch would outlast the partition, and then get all that it has missed."""
 
 
+def _error_replies(status: int, *blocks: TimedBlock) -> Incident:
+    """At first, a retry may get through. Then none does, which opens a circuit breaker."""
+    some = IncidentFault(("refuse_requests",), 2500, percent=50, status=status)
+    faults = some, replace(some, length=1500, at=2600, percent=100)
+    name = f"answers {status} for a while"
+    return Incident(name, _DEPENDENCY, faults, is_variation=status != 503, blocks=blocks)
+
+
 def _at_work(kinds: tuple[str, ...], length: int, trip: int = 2) -> tuple[IncidentFault, ...]:
     """Return a fault of one replica, and those before it that make it meet work in progress.
 
@@ -398,6 +406,12 @@ OPENING = (
     ALL_CRASH,
     RESTART,
     BUSY_STOP,
+    _error_replies(
+        503,
+        TimedBlock(
+            "error_replies", "a retry that loses its data, or an error that is kept as an answer"
+        ),
+    ),
     Incident("restarts twice while idle", _DEPENDENCY, _RESTARTS[:2], is_idle=True),
     RESET,
     STALL,
@@ -429,6 +443,8 @@ OPENING = (
         1, TimedBlock("leader_behind", "a lease that is judged by another node's clock")
     ),
     START_ALONE,
+    _error_replies(429),
+    _error_replies(500),
     _replica_stall(4, trip=3),
     _replica_stall(6, trip=4),
     # Any one of the replicas may hold a leader's lease.

@@ -305,6 +305,30 @@ def graceful_restart(service: planc.Expr) -> planc.Action:
     )
 
 
+# > fault error_replies(service, callers) {
+def error_replies(service: planc.Expr, callers: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "error_replies",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > refuse 50% of requests to service with 503
+        planc.inject("refuse_requests", 503, service, planc.quantity("50%")),
+        # > wait 2500ms
+        planc.do_wait(planc.quantity("2500ms")),
+        # > heal service
+        planc.heal(service),
+        # > wait 100ms
+        planc.do_wait(planc.quantity("100ms")),
+        # > refuse 100% of requests to service with 503
+        planc.inject("refuse_requests", 503, service, planc.quantity("100%")),
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > heal service
+        planc.heal(service),
+    )
+
+
 # > fault lost_requests(service, callers) {
 def lost_requests(service: planc.Expr, callers: planc.Expr) -> planc.Action:
     # ^

@@ -20,6 +20,9 @@ _NO_OPEN_CONNECTION = (
     "no connection was open on {where}; use a client that keeps its connections open"
 )
 _NO_REPLY = "no reply crossed {where} during the fault; add a load that reaches these nodes"
+_NO_REQUEST = (
+    "no request on {where} was refused; increase the load or the share, and use HTTP/1 without TLS"
+)
 _NOT_QUEUED = "no packet was queued on {where}; increase the load or lower the rate"
 _NOT_HIT = (
     "none of the {sent:,} packets on {where} was affected; increase the load or the probability"
@@ -48,6 +51,7 @@ _DISK_COUNTERS = {
 _LINK_COUNTERS = {
     "cut": ("packets", "cut off", _NO_TRAFFIC),
     "refuse": ("connections", "refused", _NO_NEW_CONNECTION),
+    "refuse_requests": ("requests", "refused", _NO_REQUEST),
     "reset": ("connection endpoints", "reset", _NO_OPEN_CONNECTION),
     "forget": ("connections", "lost", _NO_OPEN_CONNECTION),
     "cut_replies": ("replies", "cut short", _NO_REPLY),

@@ -25,7 +25,7 @@ from planc_runtime.interfaces.fault_evidence import (
 )
 from planc_runtime.interfaces.fault_rules import LinkRule, LinkSet, Pairs
 from planc_runtime.plan.statements.actions import Fault
-from planc_vocabulary.faults import ON_PORT
+from planc_vocabulary.faults import ERROR_STATUSES, ON_PORT
 from planc_vocabulary.port_selection import port_number
 lazy from planc_runtime.faults.link_faults_for_new_clients import Cut, ExtendableHandle
 
@@ -83,6 +83,8 @@ def _links(
             return both_ways(sides[0], outside)
         case "refuse":
             return one_way(sides[1] if len(sides) > 1 else outside, sides[0])
+        case "refuse_requests":
+            return one_way({*outside}.difference(sides[0]), sides[0])
         case "cut_silently" | "cut_mid_reply":
             return one_way(sides[0], outside)
     assert fault.links is not None, fault.kind
@@ -129,6 +131,8 @@ def rule_for(kind: str, amounts: dict[str, float]) -> LinkRule:
             return LinkRule(rate=amounts["rate"])
         case "refuse":
             return LinkRule(refuse=True)
+        case "refuse_requests":
+            return LinkRule(refuse_requests=(amounts["share"], _error_status(amounts["status"])))
         case "cut":
             return LinkRule(reset=True)
         case "cut_silently":
@@ -137,6 +141,13 @@ def rule_for(kind: str, amounts: dict[str, float]) -> LinkRule:
             return LinkRule(cut_replies=True)
         case _:
             return CUT
+
+
+def _error_status(status: float) -> int:
+    if status not in ERROR_STATUSES:
+        message = f"{status} is not the status of an HTTP error"
+        raise CannotRun(message, help="refuse requests with a status from 400 to 599")
+    return int(status)
 
 
 async def impair(
@@ -231,7 +242,8 @@ def _ports_of(node: Any) -> Mapping[str, int]:
 
 def _with_port(fault: Fault, pairs: LinkSet, ports: Collection[str]) -> LinkSet:
     """Keep the links that can carry traffic of a port. Only its owner can refuse connections."""
-    return pairs.to(ports) if fault.kind == "refuse" else pairs.touching(ports)
+    is_refusal = fault.kind in ("refuse", "refuse_requests")
+    return pairs.to(ports) if is_refusal else pairs.touching(ports)
 
 
 async def flap(impair_links: Impair, pairs: Pairs, period: float) -> FaultHandle:

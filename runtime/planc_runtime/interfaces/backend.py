@@ -299,7 +299,7 @@ class CountsConnections(Protocol):
 @runtime_checkable
 class HasLinks(Protocol):
     """The capabilities partition, slow, drop, duplicate, reorder, corrupt, limit, refuse, cut,
-    cut_silently and cut_mid_reply.
+    cut_silently, cut_mid_reply and refuse_requests.
     """
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:

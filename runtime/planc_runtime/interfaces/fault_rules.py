@@ -95,6 +95,14 @@ class LinkRule:
     arrives, followed by FIN. No other field is set."""
     lets_connect: bool = False
     """With `cut`: the SYN-ACK of a new connection passes, so that its request can be sent."""
+    refuse_requests: tuple[float, int] | None = None
+    """The share of the HTTP/1 requests that never arrive, and the status with which they are
+    answered. The receiver's end of such a connection is reset. No other field is set."""
+
+    @property
+    def is_of_connections(self) -> bool:
+        """Whether it acts on single connections, and so combines with no other rule."""
+        return self.forget or self.cut_replies or self.refuse_requests is not None
 
 
 def combine_link_rules(rules: Sequence[LinkRule]) -> LinkRule:

@@ -26,6 +26,7 @@ link = planc.links_of(n1)
         (planc.flap(planc.links_between(n1, n2), 1.0), "flap links between {n1} and {n2} every 1s"),
         (planc.refuse(n1, n2), "refuse connections to {n1} from {n2}"),
         (planc.refuse(n1), "refuse connections to {n1}"),
+        (planc.inject("refuse_requests", 503, n1, 0.3), "refuse 30% of requests to {n1} with 503"),
         (planc.cut(n1), "cut connections of {n1}"),
         (planc.skew(n1, -5.0), "skew {n1} by -5s"),
         (planc.drift(n1, 0.02), "drift {n1} by 2%"),

@@ -17,6 +17,7 @@ from planc.vocabulary import FAULTS
 from planc.vocabulary.faults import FaultDefinition
 from planc_vocabulary.faults import (
     BETWEEN_SIDES,
+    ERROR_STATUSES,
     OF_MOCKS,
     SENDABLE_SIGNALS,
     VERSION_CHANGES,
@@ -60,7 +61,7 @@ class FaultResolver:
         targets = tuple(self.target(node.kind, each, scope) for each in node.targets)
         self.check_sides(node, targets)
         self.check_hooks(node, definition, targets)
-        pattern, links = node.pattern, self.links(node.links, scope) if node.links else None
+        links = self.links(node.links, scope) if node.links else None
         self.check_clients(node, (links.a, links.b) if links else targets)
         return m.FaultInjection(
             span=node.span,
@@ -68,7 +69,7 @@ class FaultResolver:
             targets=targets,
             links=links,
             amount=self.amount(node, definition, scope),
-            pattern=self.resolver.text(pattern, scope, "the file pattern") if pattern else None,
+            pattern=self.pattern(node, scope),
             duration=self.duration(node, definition, scope),
             every=self.every(node, scope),
             capability=None if definition.capability == "hooks" else definition.capability,
@@ -189,6 +190,20 @@ class FaultResolver:
             self.problems.report(
                 "fault-of-nothing", node.amount.span, f"{what} is zero, so the fault has no effect"
             )
+        return resolved
+
+    def pattern(self, node: n.Fault, scope: Scope) -> m.Expression | None:
+        """Resolve the files of a fault, or the status with which it refuses requests."""
+        if node.pattern is None:
+            return None
+        if node.kind != "refuse_requests":
+            return self.resolver.text(node.pattern, scope, "the file pattern")
+        resolved = self.resolver.amount(node.pattern, scope, "number", "the status")
+        status = constant_folding.number_of(resolved)
+        if status is not None and status not in ERROR_STATUSES:
+            message = f"{status:g} is not the status of an HTTP error"
+            help = "write a status from 400 to 599, such as 503"
+            self.problems.report("unknown-choice", node.pattern.span, message, help=help)
         return resolved
 
     def outcome(self, node: n.Expr, definition: FaultDefinition, scope: Scope) -> m.Expression:

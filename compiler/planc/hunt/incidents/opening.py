@@ -17,6 +17,8 @@ from planc.hunt.plans.syntax_node_helpers import (
     duration,
     group,
     name,
+    number,
+    quantity,
 )
 from planc.hunt.scenarios.base_scenario import BaseScenario, Load
 from planc.hunt.scenarios.fault_model import FaultModel
@@ -153,6 +155,8 @@ class EpisodeBuilder:
             return self._has_succession()
         if self.incident.recreates_keys:
             return can_await(self.base) and can_recreate_keys(self.base, victim)
+        if self.incident.faults[0].status and not victim.may_serve_http:
+            return False
         is_own = not victim.is_stock and is_repeatable(self.base)
         has_equals = len(victim.nodes) > 1 and not victim.has_leader
         return {
@@ -308,6 +312,9 @@ class EpisodeBuilder:
             return n.Fault(GENERATED, kind, (target,), pattern=n.Text(GENERATED, ("*",)))
         if fault.shift:
             return n.Fault(GENERATED, kind, (target,), amount=duration(fault.shift))
+        if fault.status:
+            share, status = quantity(fault.percent, "%"), number(fault.status)
+            return n.Fault(GENERATED, kind, (target,), amount=share, pattern=status)
         if fault.delay:
             slowed = target if self.incident.victim is Victim.REPLICA else cluster
             links = n.Links(GENERATED, "of", slowed)

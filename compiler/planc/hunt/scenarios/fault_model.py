@@ -31,6 +31,7 @@ from planc_vocabulary.hunt_faults import (
     GENERATED_KINDS,
     INCIDENT_KINDS,
 )
+from planc_vocabulary.products import PRODUCTS
 from planc_vocabulary.spellings import KINDS_BY_NAME, kind_named
 
 RELATED_KINDS = (DOWN_KINDS - POWER_CUTS, POWER_CUTS, kinds_of("clock"), {"duplicate", "reorder"})
@@ -38,6 +39,8 @@ RELATED_KINDS = (DOWN_KINDS - POWER_CUTS, POWER_CUTS, kinds_of("clock"), {"dupli
 _KINDS_OF_CUT = frozenset({"cut_mid_reply", "hang_up"})
 """A cut at the right moment does the same. A silent cut is not among them even if it ends, because
 a peer that only listens never learns of it."""
+_IMPLIED_KINDS = _KINDS_OF_CUT | {"refuse_requests"}
+"""Any server, or a proxy in front of it, may answer with an error."""
 MIN_RECOVERY_SECONDS = 30.0
 """The minimum time for nodes to agree again. A plan's own bound only suits its own faults."""
 _USUAL_GRACE = 10.0
@@ -97,6 +100,8 @@ class FaultModel:
     """The longest timeout in seconds that those workloads or their clients state."""
     may_listen: bool = True
     """False for a worker without ports, on which others depend only for the order of starts."""
+    may_serve_http: bool = True
+    """False for a database or a broker whose protocol planc knows."""
     movable_names: tuple[tuple[str, int], ...] = ()
     """The aliases that stay on a node, each with the index of that node."""
     is_stock: bool = False
@@ -236,6 +241,7 @@ def build_fault_models(
             is_called=is_called,
             call_timeout=max((_timeout(plan, each) for each in callers), default=0.0),
             may_listen=any(e.ports or e.image or e.compose for e in services),
+            may_serve_http=not all(map(_is_known_product, services)),
             movable_names=tuple(
                 (each.name, cluster.node_names.index(each.to))
                 for each in cluster.node_aliases
@@ -270,7 +276,7 @@ def _with_inferred_faults(model: FaultModel, without: Collection[str]) -> FaultM
         excluded |= DAMAGING
     if not model.movable_names:
         excluded.add("move_name")
-    tolerated = model.tolerated | FaultKinds(_KINDS_OF_CUT - excluded)
+    tolerated = model.tolerated | FaultKinds(_IMPLIED_KINDS - excluded)
     return replace(
         model,
         tolerated=tolerated,
@@ -301,6 +307,13 @@ def _is_ready_made(service: m.Service) -> bool:
     if service.compose is not None:
         return not any(each.key == "build" for each in service.compose.settings)
     return service.folder == BUNDLED_FOLDER
+
+
+def _is_known_product(service: m.Service) -> bool:
+    if service.image is None or not isinstance(service.image.name, m.Constant):
+        return service.folder == BUNDLED_FOLDER
+    image = str(service.image.name.value).rpartition("/")[2].partition(":")[0]
+    return service.folder == BUNDLED_FOLDER or any(image in each.images for each in PRODUCTS)
 
 
 def _tolerated_by(

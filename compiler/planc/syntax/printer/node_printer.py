@@ -282,7 +282,7 @@ class SyntaxPrinter:
     def _fault(self, fault: n.Fault) -> str:
         """Print a fault with the template from which its grammar rule is also derived."""
         targets = iter(fault.targets)
-        slots = {"links": fault.links, "pattern": fault.pattern}
+        slots = {"links": fault.links, "pattern": fault.pattern, "status": fault.pattern}
 
         def fill(slot: str) -> str:
             value = next(targets, None) if slot == "nodes" else slots.get(slot, fault.amount)

@@ -48,6 +48,12 @@ class Faults(Calls):
             return n.Fault(span, "isolate", (children[0],))
         return n.Fault(span, "partition", tuple(children))
 
+    def refuse_requests(self, span: Span, children: Children) -> n.Fault:
+        share, word, target, status = children
+        # The word is a name to the parser, so that a plan can still name a workload `requests`.
+        self.known_word(word, ("requests",), "kind of traffic of which a share can be refused")
+        return n.Fault(span, "refuse_requests", (target,), amount=share, pattern=status)
+
     def option_step(self, span: Span, children: Children) -> Option:
         moment, *subject, verb, label, peer, occurrence = children
         trigger = n.Trigger(span, moment, next(iter(subject), None), verb, label, peer, occurrence)

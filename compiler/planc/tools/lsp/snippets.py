@@ -9,7 +9,7 @@ from planc_vocabulary.measures import MEASURES
 _SLOT_SNIPPETS = {
     "T": "{n1}", "LINKS": "links of {n1}", "D": "{50ms}", "P%": "{10%}", "R": "{1Mbit/s}",
     "SIZE": "{64MiB}", "S": '"{wal/*}"', "[N]": "{3}", "SIGNAL": "{HUP}",
-    "VERSION": "{service}",
+    "VERSION": "{service}", "STATUS": "{503}",
 }  # fmt: skip
 
 STATEMENTS: dict[str, tuple[str, str]] = {

@@ -47,6 +47,7 @@ _REDIRECT: dict[str, Support] = {
     "corrupt": _NO_PACKETS,
     "limit": approximate("streams are limited in chunks of 4 KiB, but datagrams are not limited"),
     "refuse": exact("RST from a port that is bound but not listening"),
+    "refuse_requests": _NO_PACKETS,
     "cut": exact("both ends are reset"),
     "cut_silently": _NO_PACKETS,
     "cut_mid_reply": _NO_PACKETS,

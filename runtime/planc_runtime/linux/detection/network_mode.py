@@ -29,7 +29,10 @@ _BOOTSTRAP_CODE = (
 )
 _TIMEOUT = 60.0
 """Timeout of a probe in seconds. It takes about 0.1 s unless the host is overloaded."""
-_IMPAIRMENTS = ("slow", "drop", "duplicate", "reorder", "corrupt", "limit", "cut_mid_reply")
+_IMPAIRMENTS = (
+    *("slow", "drop", "duplicate", "reorder", "corrupt", "limit"),
+    *("cut_mid_reply", "refuse_requests"),
+)
 """The capabilities that the switch provides."""
 FILE_VIEW = "file_view"
 """The capability to give nodes a view of the files. Without it, they get a copy of the project."""

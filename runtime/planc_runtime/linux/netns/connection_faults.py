@@ -1,4 +1,4 @@
-"""Injection and healing of the faults that cut connections silently or in the middle of a reply."""
+"""Injection and healing of the faults that act on single connections, such as a silent cut."""
 
 from dataclasses import replace
 
@@ -14,7 +14,7 @@ from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
 def cut_connections(
     rpc: NetnsClient, seed: str, pairs: Pairs, rule: LinkRule, ports: Ports
 ) -> LinkFaultHandle:
-    """Apply a rule with `forget` or `cut_replies`. Without `ports`, it applies to all ports."""
+    """Apply a rule that `is_of_connections`. Without `ports`, it applies to all ports."""
     if not pairs:
         return inactive_handle(skipped("there is no link between these hosts"))
     fault, where = next(FAULT_NUMBERS), describe_links(pairs)
@@ -24,6 +24,9 @@ def cut_connections(
         if rule.forget:
             lost = rpc.request("begin_silent_cut", fault=fault, links=links)
             proof = f"the kernel drops the packets of {lost} connections on {where}"
+        elif (refused := rule.refuse_requests) is not None:
+            rpc.request("begin_refusals", fault=fault, links=links, refused=refused, seed=seed)
+            proof = f"the switch refuses HTTP requests on {where}"
         else:
             rpc.request("begin_reply_cuts", fault=fault, links=links, seed=seed)
             proof = f"the switch cuts the replies on {where}"
@@ -34,6 +37,8 @@ def cut_connections(
         if rule.forget:
             rpc.request("end_silent_cut", fault=fault)
             return {"lost": lost}
+        if rule.refuse_requests is not None:
+            return {"refused": rpc.request("end_refusals", fault=fault)}
         return {"cut short": rpc.request("end_reply_cuts", fault=fault)}
 
     async def healed(counts: dict[str, int]) -> Evidence:

@@ -144,7 +144,7 @@ class NetnsNetwork:
     async def impair(self, pairs: Pairs, rule: LinkRule) -> LinkFaultHandle:
         for name in sorted({name for pair in pairs for name in pair}):
             self.place(name)
-        if rule.forget or rule.cut_replies:
+        if rule.is_of_connections:
             return cut_connections(self.rpc, self.seed, pairs, rule, {})
         return await impair(self, pairs, rule)
 
@@ -195,7 +195,7 @@ class NetnsNetwork:
     async def impair_port(self, pairs: Pairs, rule: LinkRule, ports: Ports) -> LinkFaultHandle:
         for name in sorted({name for pair in pairs for name in pair}):
             self.place(name)
-        if rule.forget or rule.cut_replies:
+        if rule.is_of_connections:
             return cut_connections(self.rpc, self.seed, pairs, rule, ports)
         return impair_port(self, pairs, rule, ports)
 

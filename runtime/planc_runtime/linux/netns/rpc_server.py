@@ -31,6 +31,7 @@ from planc_runtime.linux.netns.native_socket_redirection import NativeSocketHand
 from planc_runtime.linux.netns.port_filter import FilterEntry, PortFilter
 from planc_runtime.linux.netns.probe_socket import open_probe_socket
 from planc_runtime.linux.netns.reply_cuts import ReplyCuts
+from planc_runtime.linux.netns.request_refusals import RequestRefusals
 from planc_runtime.linux.netns.silent_cuts import SilentCuts
 from planc_runtime.linux.netns.traffic_steering import PortLink, Steering
 lazy from planc_runtime.linux.netns import localhost_forwarding, sandbox_holder
@@ -311,6 +312,18 @@ class NetnsServer:
 
     def _do_end_reply_cuts(self, fault: int) -> object:
         return self._reply_cuts.end(fault)
+
+    @cached_property
+    def _refusals(self) -> RequestRefusals:
+        return RequestRefusals(self._steering)
+
+    def _do_begin_refusals(
+        self, fault: int, links: list[PortLink], refused: tuple[float, int], seed: str
+    ) -> None:
+        self._refusals.begin(fault, links, *refused, seed)
+
+    def _do_end_refusals(self, fault: int) -> object:
+        return self._refusals.end(fault)
 
     def _do_hide_names(self, name: str, hidden: bool) -> object:
         return self._names.hide(name, hidden)

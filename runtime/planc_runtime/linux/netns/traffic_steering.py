@@ -76,9 +76,17 @@ class Steering:
 
     def change_cutter(self, step: str, fault: int, pair: Pair, **settings: Any) -> Any:
         """Add, finish or remove the `ReplyCutter` of a steered link, or list its connections."""
-        sender, receiver = (self._bridge.hosts[name] for name in pair)
-        key = (receiver.mac + sender.mac).hex()
+        key = self._route_key(pair)
         return self._request({"cutter": {"step": step, "fault": fault, "key": key, **settings}})
+
+    def set_refuser(self, fault: int, pair: Pair, settings: dict[str, Any] | None) -> int:
+        """Add the `RequestRefuser` of a steered link, or remove it and return its count."""
+        order = {"fault": fault, "key": self._route_key(pair), "settings": settings}
+        return int(self._request({"refuser": order}))
+
+    def _route_key(self, pair: Pair) -> str:
+        sender, receiver = (self._bridge.hosts[name] for name in pair)
+        return (receiver.mac + sender.mac).hex()
 
     def _ports(self, pair: Pair) -> dict[str, Any]:
         return dict(self._shapes.get(pair, {}).get("ports", {}))
@@ -188,8 +196,7 @@ class Steering:
     def _send_rules(self, rules: list[tuple[Pair, Shape | None]]) -> None:
         links = []
         for (source, target), rule in rules:
-            sender, receiver = self._bridge.hosts[source], self._bridge.hosts[target]
-            key = (receiver.mac + sender.mac).hex()
+            receiver, key = self._bridge.hosts[target], self._route_key((source, target))
             links.append(
                 {"source": source, "target": target, "key": key, "port": receiver.veth,
                  "seed": self._seed, "rule": rule}

@@ -19,6 +19,7 @@ from planc_runtime.linux.netns import ethernet_frames, json_packets, socket_filt
 from planc_runtime.linux.netns.link_impairment import Departures, Link
 from planc_runtime.linux.netns.probe_socket import ETHERTYPE
 from planc_runtime.linux.netns.reply_cutter import ReplyCutter
+from planc_runtime.linux.netns.request_refuser import RequestRefuser
 
 _SOL_PACKET = 263
 _STATISTICS, _VNET_HEADER, _QDISC_BYPASS, _IGNORE_OUTGOING = 6, 15, 20, 23
@@ -54,6 +55,8 @@ class Route:
         self.port_faults: dict[str, PortLink] = {}
         self.cutters: dict[int, ReplyCutter] = {}
         """The filters of the faults that cut replies short, by the number of the fault."""
+        self.refusers: dict[int, RequestRefuser] = {}
+        """The same for the faults that refuse requests."""
 
     def links_for(self, frame: bytes) -> list[Link]:
         """Return the impairments that a frame passes, one after the other."""
@@ -106,12 +109,24 @@ class Switch:
                 return
             route = routes.get(frame[_ADDRESSES])
             now = time.monotonic()
-            if route is not None and route.cutters:
+            if route is not None and route.refusers:
+                self._refuse(route, frame, now)
+            elif route is not None and route.cutters:
                 self._cut(route, [frame], now)
             elif route is not None:
                 self._dispatch(route, frame, now)
             elif frame[_RECEIVER] & _GROUP and not ethernet_frames.is_membership_report(frame):
                 self._multicast(frame, now)
+
+    def _refuse(self, route: Route, frame: bytes, now: float) -> None:
+        """Pass a frame through the refusers of a route, and send their answers back."""
+        addresses, frames = frame[_ADDRESSES], [frame]
+        back = self._routes[addresses[6:] + addresses[:6]]
+        for refuser in route.refusers.values():
+            carried = [*map(refuser.carry, frames)]
+            frames = [*each.to_server for each in carried]
+            self._cut(back, [*each.to_client for each in carried], now)
+        self._cut(route, frames, now)
 
     def _cut(self, route: Route, frames: list[bytes], now: float) -> None:
         """Pass frames through the cutters of a route, and add those that they release."""
@@ -176,6 +191,9 @@ class Switch:
         if "cutter" in order:
             json_packets.send(self._channel, self._change_cutter(**order["cutter"]))
             return True
+        if "refuser" in order:
+            json_packets.send(self._channel, self._set_refuser(**order["refuser"]))
+            return True
         if "links" in order:
             for one in order["links"]:
                 self._shape(**one)
@@ -213,6 +231,13 @@ class Switch:
         if not route.cutters:
             self._cutting.remove(route)
         return cutter.count
+
+    def _set_refuser(self, fault: int, key: str, settings: dict[str, Any] | None) -> int:
+        refusers = self._routes[bytes.fromhex(key)].refusers
+        if settings is None:
+            return refusers.pop(fault).refusals.count
+        refusers[fault] = RequestRefuser(**settings)
+        return 0
 
     def _shape(
         self, source: str, target: str, key: str, port: str, seed: str, rule: dict[str, Any] | None

@@ -232,14 +232,15 @@ def flip_bits(pattern: Any, t: Expr, count: Any = 1) -> Action:
 def inject(
     kind: str, *what: Any, jitter: Any = 0.0, seconds: Any = None, every: Any = None
 ) -> Action:
-    """Inject any fault of the vocabulary. The arguments are files, links, nodes, then amounts."""
+    """Inject any fault of the vocabulary. Its files or status precede links, nodes and amounts."""
     waiting, slots = list(what), list(FAULTS[kind].slots)
     given: dict[str, Any] = {"jitter": jitter} if jitter else {}
-    if "pattern" in slots and len(waiting) > 1:
-        given["pattern"] = waiting.pop(0)
+    for slot in ("pattern", "status"):
+        if slot in slots and len(waiting) > 1:
+            given[slot] = waiting.pop(0)
     links = waiting.pop(0) if "links" in slots else None
     targets = tuple(waiting.pop(0) for slot in slots if slot == "nodes")
-    amounts = (slot for slot in slots if slot not in ("pattern", "links", "nodes"))
+    amounts = (slot for slot in slots if slot not in ("pattern", "status", "links", "nodes"))
     if waiting or "outcome" not in slots:
         given.update(zip(amounts, waiting, strict=True))
     return Fault(kind, targets, links, given, seconds, every, caller_location())

@@ -1,4 +1,4 @@
-"""Conformance tests for connections that are cut silently or in the middle of a reply.
+"""Conformance tests for silent cuts, replies that are cut short, and refused requests.
 
 The observer is a plain stream on the client's host.
 """
@@ -82,7 +82,37 @@ async def _cuts_replies(cluster: ClusterFixture, *, ipv6: bool = False) -> None:
             assert await _healed(fault) == 1
 
 
+async def _refuses_requests(cluster: ClusterFixture, *, ipv6: bool = False) -> None:
+    assert isinstance(cluster.world, HasLinks)
+    rule = LinkRule(refuse_requests=(1.0, 429))
+    for body in (b"", b"0123456789" * 100_000):
+        async with _used_connection(cluster, ipv6=ipv6) as (reader, writer):
+            fault = await cluster.world.impair(frozenset({("client", "n1")}), rule)
+            writer.write(b"echo b\n")
+            assert await reader.readline() == b"ok b\n"
+            writer.write(b"PUT / HTTP/1.1\r\nContent-Length: %d\r\n\r\n" % len(body))
+            if body:
+                await _hears_nothing(reader)
+                writer.write(body)
+            response = await reader.read()
+            assert response.startswith(b"HTTP/1.1 429 ")
+            assert response.endswith(b"\r\n\r\n")
+            assert await _healed(fault) == 1
+
+
 class TestConnections:
+    @scenario("refuse_requests")
+    async def test_only_http_requests_are_refused(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        await _refuses_requests(cluster)
+
+    @scenario("refuse_requests", "ipv6", "slow")
+    async def test_requests_are_refused_on_a_slow_link(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        slow = await _impair(cluster, LinkRule(delay=0.02))
+        await _refuses_requests(cluster, ipv6=True)
+        await slow.heal()
+
     @scenario("cut_silently")
     async def test_only_a_sender_learns_of_a_lost_connection(self, cluster: ClusterFixture) -> None:
         await cluster.start("n1", "n2")

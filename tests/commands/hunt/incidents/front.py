@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import json
+import os
 import signal
 import time
 
@@ -55,6 +56,21 @@ async def store(node):
         if method == "PUT":
             entries[key] = {"value": value, "version": old["version"] + 1}
         return 200, None
+
+    await (await listen(node, answer)).serve_forever()
+
+
+async def retrying(node):
+    """The bug: a retry after the status `retried` has lost its body."""
+
+    async def answer(method, key, value):
+        for _ in range(3):
+            status, result = await ask(node, method, key, value)
+            if status in (200, 404, 502):
+                return status, result
+            if node.params["broken"] and status == int(os.environ["RETRIED"]):
+                value = {"value": "nothing"}
+        return 502, None
 
     await (await listen(node, answer)).serve_forever()
 

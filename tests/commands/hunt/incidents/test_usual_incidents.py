@@ -27,6 +27,7 @@ service front {{
   ports  http 8000
   param  broken = {broken}
   param  store = db.host
+  env    RETRIED = "{retried}"
   {more}
 }}
 cluster api {{
@@ -53,7 +54,7 @@ scenario "s" {{
 }}
 """
 USUAL = {
-    "nodes": 1, "more": "", "first": "",
+    "nodes": 1, "retried": 0, "more": "", "first": "",
     "check": "expect no acknowledged write is lost",
 }  # fmt: skip
 LEASES = {
@@ -65,6 +66,8 @@ LEASES = {
 }
 COPIES = {"nodes": 2, "check": "expect history is replicas-equal"}
 BUGS = {
+    "answers 503 for a while": ("retrying", {"retried": 503}, None),
+    "answers 429 for a while": ("retrying", {"retried": 429}, None),
     "stops gracefully under load": ("stopping", {}, "errors-in-stop"),
     "misses keys that are created again": ("caching", COPIES, None),
     "has its leader cut off, 1 s behind": ("leasing", LEASES, "clock-skew"),
@@ -91,7 +94,7 @@ def trials(program: str, *, broken: bool = False, **parts: object) -> dict[str, 
 @pytest.mark.parametrize("incident", BUGS)
 def test_an_incident_finds_its_bug_and_passes_the_fix(incident: str) -> None:
     program, parts, advisory = BUGS[incident]
-    place = f"api {incident}"
+    place = f"{'db' if program == 'retrying' else 'api'} {incident}"
     broken, healthy = (trials(program, broken=each, **parts)[place] for each in (True, False))
     with local_executor(Project.find()) as executor:
         failure, success = map(executor.run, (broken, healthy))

@@ -70,7 +70,7 @@ def compare_faults(
         verdict = WEAKER if old.pattern is None else DIFFERENT
         differ.add(verdict, "fault", f"the files of {word}", old, new, scope)
     else:
-        what = "name" if new.name == "move_name" else "files"
+        what = {"move_name": "name", "refuse_requests": "status"}.get(new.name, "files")
         differ.different("fault", f"the {what} of {word}", old.pattern, new.pattern, scope)
     if len(differ.found) == before and not differ.same(old, new, scope):
         differ.add(DIFFERENT, "fault", "the fault", old, new, scope)

@@ -1,4 +1,4 @@
-"""Simulated faults that cut connections silently or in the middle of a reply."""
+"""Simulated faults of single connections: silent cuts, short replies and refused requests."""
 
 from collections.abc import Callable
 from functools import partial
@@ -6,6 +6,7 @@ from itertools import accumulate
 from random import Random
 from typing import Any
 
+from planc_runtime.backend_support.refused_requests import Refusals, RefusedRequest
 from planc_runtime.backend_support.reply_cuts import GATHERING, cut_position
 from planc_runtime.backends.sim.networking.network import Network
 from planc_runtime.backends.sim.networking.network_link import next_attempt
@@ -57,7 +58,7 @@ def cut_replies(network: Network, pairs: Pairs, ports: Ports | None) -> Heal:
     ends: list[StreamTransport] = []
     held: dict[StreamTransport, list[bytes]] = {}
 
-    def divert(end: StreamTransport) -> None:
+    def divert(end: StreamTransport, _: bytes) -> None:
         is_reply = end.is_accepted and (end.link.source, end.link.target) in pairs
         if is_reply and end.diversion is None and _has_port(end, ports):
             end.diversion = void = _Void(end)
@@ -74,13 +75,48 @@ def cut_replies(network: Network, pairs: Pairs, ports: Ports | None) -> Heal:
                 network.send_segment(end, arrive, (each,), len(each), diverts=False)
 
     def heal() -> dict[str, int]:
-        network.reply_cutters.remove(divert)
+        network.diverters.remove(divert)
         for end in ends:
             release(end)
             _forget(end)
         return {"cut short": len(ends)}
 
-    network.reply_cutters.append(divert)
+    network.diverters.append(divert)
+    return heal
+
+
+def refuse_requests(
+    network: Network, pairs: Pairs, ports: Ports | None, share: float, status: int
+) -> Heal:
+    refusals = Refusals(share, status, f"{network.seed}/requests/{network.loop.now}")
+
+    def divert(client: StreamTransport, data: bytes) -> None:
+        link, server = client.link, client.peer
+        is_request = server.is_accepted and (link.source, link.target) in pairs
+        can_arrive = client.diversion is None and not link.stops and _has_port(server, ports)
+        if is_request and can_arrive and (request := refusals.choose(data)):
+            network.send_segment(client, server.reset_arrived, (), 0)
+            client.diversion = partial(receive, client, request)
+
+    def receive(
+        client: StreamTransport, request: RefusedRequest, _: object, args: tuple[Any, ...]
+    ) -> None:
+        if not args or request.is_complete:
+            return
+        client.peer.consumed(len(args[0]))
+        request.receive(args[0])
+        if request.is_complete:
+            answer(client)
+
+    def answer(client: StreamTransport) -> None:
+        for each in (refusals.response, b""):
+            network.send_segment(client.peer, client.segment_arrived, (each,), len(each))
+
+    def heal() -> dict[str, int]:
+        network.diverters.remove(divert)
+        return {"refused": refusals.count}
+
+    network.diverters.append(divert)
     return heal
 
 

@@ -10,7 +10,11 @@ from planc_runtime.backends.sim.networking.network_link import BESIDES_SENT, Lin
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs, Ports
 from planc_vocabulary.phrases import join_words, plural
-lazy from planc_runtime.backends.sim.faults.connection_faults import cut_replies, cut_silently
+lazy from planc_runtime.backends.sim.faults.connection_faults import (
+    cut_replies,
+    cut_silently,
+    refuse_requests,
+)
 
 
 class SimFaultHandle:
@@ -41,7 +45,7 @@ def impair_links(
     where = _names(pairs)
     if ports is not None:
         where = fault_effect_reports.on_port(where, pairs, ports)
-    if rule.forget or rule.cut_replies:
+    if rule.is_of_connections:
         return _cut_connections(network, pairs, rule, ports, where)
     before = _counts(network.used_links(pairs), ports)
     reset = network.impair(pairs, rule, ports)
@@ -64,14 +68,18 @@ def impair_links(
 def _cut_connections(
     network: Network, pairs: Pairs, rule: LinkRule, ports: Ports | None, where: str
 ) -> SimFaultHandle:
-    end = (cut_silently if rule.forget else cut_replies)(network, pairs, ports)
+    if rule.refuse_requests is not None:
+        what = "HTTP requests are refused"
+        end = refuse_requests(network, pairs, ports, *rule.refuse_requests)
+    else:
+        what = "open connections are lost" if rule.forget else "replies are cut short"
+        end = (cut_silently if rule.forget else cut_replies)(network, pairs, ports)
 
     def undo() -> Evidence:
         counts = end()
         healed = installed(f"{where} healed at {network.loop.now:.3f} s", **counts)
         return replace(healed, effect=fault_effect_reports.link_effect(rule, where, counts))
 
-    what = "open connections are lost" if rule.forget else "replies are cut short"
     return SimFaultHandle(installed(f"{what} on {where} since {network.loop.now:.3f} s"), undo)
 
 

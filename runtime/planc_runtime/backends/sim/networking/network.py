@@ -37,8 +37,8 @@ class Network:
         self.calls: set[tuple[str, str]] = set()
         """The pairs of hosts of which the first has sent a SYN or a datagram to the second."""
         self.messages = MessageLog()
-        self.reply_cutters: list[Callable[[StreamTransport], None]] = []
-        """The active faults that may divert an end which is about to send data."""
+        self.diverters: list[Callable[[StreamTransport, bytes], None]] = []
+        """The active faults that may divert an end which is about to send some data."""
 
     def add(self, host: Host) -> None:
         self.hosts[host.name] = host
@@ -93,9 +93,9 @@ class Network:
         link, now = sender.link, self.loop.now
         if sender.process.busy_until > now:
             now = sender.process.busy_until
-        if self.reply_cutters and args and args[0]:
-            for cutter in self.reply_cutters:
-                cutter(sender)
+        if self.diverters and args and args[0]:
+            for divert in self.diverters:
+                divert(sender, args[0])
         if sender.diversion is not None and diverts:
             sender.diversion(arrive, args)
             return now, None
