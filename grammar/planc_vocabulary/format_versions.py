@@ -16,8 +16,10 @@ PADDED = 3
 """A line of history.jsonl with `padding`. Only such lines carry this version, so that earlier
 releases can read all other lines.
 """
-RUN_RECORD = 1
-"""record.jsonl."""
+RUN_RECORD = 2
+"""record.jsonl. Since version 2, the results of `explore together` come from trials.jsonl."""
+TRIAL_RECORD = 1
+"""trials.jsonl."""
 EVENTS = 3
 """events.jsonl. Since version 3, a status may be a difference from the previous one."""
 SUMMARY = 2

@@ -7,13 +7,14 @@ from unittest.mock import Mock
 
 from planc_runtime.databases.contents import TableRows
 from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.races.changes import Aspect, Place
-from planc_runtime.races.job_finder import JobFinder
-from planc_runtime.races.ledger import Ledger
-from planc_runtime.races.observer import Observer
-from planc_runtime.races.relevance import Relevance
-from planc_runtime.races.stages import Stage, StudiedCall
+from planc_runtime.races.record.changes import Aspect, Place
+from planc_runtime.races.stack.journal import Journal
+from planc_runtime.races.stack.observer import Observer
+from planc_runtime.races.stack.stages import Stage
+from planc_runtime.races.study.job_finder import JobFinder
+from planc_runtime.races.study.ledger import Ledger
 from planc_vocabulary.sql_errors import Dialect
+from support.scripted_trials import studied
 
 FIRST_TABLES = {
     "orders": [],
@@ -36,8 +37,8 @@ class Service:
         self.time, self.due, self.serial, self.reads = 0.0, [], 100, 0
         self.tables, self.sent, self.statements = deepcopy(FIRST_TABLES), Counter(), []
         self.visibility, self.sender = SERVER, "worker"
-        effects = SimpleNamespace(count=self.sent.copy, periodic=set())
-        self.observer = Observer(self, self, Relevance(), effects, lambda: self.time)
+        effects = SimpleNamespace(count=self.sent.copy, of_workers=Counter())
+        self.observer = Observer(self, self, Journal(), effects, lambda: self.time)
         self.ledger = Ledger(self.observer, lambda sender: sender.rstrip("12"), {"worker"})
         self.job_finder = JobFinder(self.ledger)
 
@@ -97,8 +98,7 @@ class Service:
         async def order(*_):
             return await self.order(job, delay)
 
-        entry, stage = StudiedCall(0, None, Mock(), None, 0, 0), await order()
-        entry.call.name = "shop.order"
+        entry, stage = studied("shop.order"), await order()
         recording = await self.ledger.after_response(stage.contents, stage.sent)
         await self.job_finder.follow(entry, recording)
         self.job_finder.note(entry, stage, recording)

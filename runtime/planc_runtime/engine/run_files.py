@@ -17,6 +17,7 @@ from planc_runtime.engine.secrets.masking import mask_run
 from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.storage_remarks import note_left_out
 from planc_runtime.engine.work_folder import WorkFolder
+from planc_runtime.results.redaction import TRIALS
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 lazy from planc_runtime.engine.coverage_measurement import CoverageMeasurement
 
@@ -38,6 +39,8 @@ def write_run(
         summary.write(folder)
         if not (options.verdict_only and summary.verdict is ScenarioVerdict.PASSED):
             write_record(notes.run_results.record, folder)
+        else:
+            (folder / TRIALS).unlink(missing_ok=True)
     # The notes outlive the run, and must not keep its history in memory.
     notes.run_results = RunResults()
     was_masked = mask_run(folder, notes)

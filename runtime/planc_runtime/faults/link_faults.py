@@ -80,7 +80,7 @@ def _links(
         case "isolate":
             return both_ways(sides[0], outside)
         case "cut":
-            return both_ways(sides[0], outside)
+            return both_ways(sides[0], sides[1] if len(sides) > 1 else outside)
         case "refuse":
             return one_way(sides[1] if len(sides) > 1 else outside, sides[0])
         case "refuse_requests":

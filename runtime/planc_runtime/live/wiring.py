@@ -11,7 +11,7 @@ from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements
 from planc_runtime.live.server import HoldServer
 from planc_runtime.live.statement_runner import StatementRunner
-from planc_runtime.races.table_states import TableStates
+from planc_runtime.races.study.table_states import TableStates
 
 
 def build_hold(

@@ -1,7 +1,7 @@
 """What the progress line says while an `explore together` runs."""
 
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.races.trials import Subject, Trial
+from planc_runtime.races.record.trials import Subject, Trial
 from planc_runtime.results.progress_messages import Phase
 
 _LONG_WAITS = (Phase.WORKERS, Phase.WATCH, Phase.STACKS)
@@ -23,7 +23,7 @@ class Progress:
     def show_trial(self, subject: Subject, trial: Trial) -> None:
         calls = " with ".join(entry.call.name for entry in subject.entries)
         if trial.incident:
-            self.show(f"{calls} under `{trial.incident.describe()}`", Phase.INCIDENTS)
+            self.show(f"{calls} under `{trial.incident.text}`", Phase.INCIDENTS)
         else:
             self.show(f"trial: {calls}")
 

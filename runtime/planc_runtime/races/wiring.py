@@ -11,21 +11,21 @@ from planc_runtime.engine.wiring.statements import Statements
 from planc_runtime.errors import Inconclusive, NotSupported
 from planc_runtime.interfaces.sql_statements import WatchesStatements
 from planc_runtime.plan.statements.overlaps import ExploreTogether
-from planc_runtime.races.conclusion import TEXT
-from planc_runtime.races.database_access import open_databases
-from planc_runtime.races.earlier_steps import Definition
-from planc_runtime.races.exploration import explore
-from planc_runtime.races.incidents import Incidents
-from planc_runtime.races.invariants import Invariants
-from planc_runtime.races.ledger import Ledger
-from planc_runtime.races.mock_effects import MockEffects
-from planc_runtime.races.observer import Observer
-from planc_runtime.races.relevance import Relevance
-from planc_runtime.races.runs import Runner
-from planc_runtime.races.search import Search
-from planc_runtime.races.sender import Sender
-from planc_runtime.races.services import Services
-from planc_runtime.races.session import RaceSession
+from planc_runtime.races.act.injection import Incidents
+from planc_runtime.races.explain.results import TEXT
+from planc_runtime.races.exploration import Exploration
+from planc_runtime.races.search.series import SearchContext
+from planc_runtime.races.stack.database_access import open_databases
+from planc_runtime.races.stack.earlier_steps import Definition
+from planc_runtime.races.stack.journal import Journal
+from planc_runtime.races.stack.mock_effects import MockEffects
+from planc_runtime.races.stack.observer import Observer
+from planc_runtime.races.stack.sender import Sender
+from planc_runtime.races.stack.services import Services
+from planc_runtime.races.study.invariants import Invariants
+from planc_runtime.races.study.ledger import Ledger
+from planc_runtime.races.study.serial_runs import Runner
+from planc_runtime.races.study.session import RaceSession
 
 
 async def explore_together(
@@ -50,12 +50,16 @@ async def explore_together(
                     stack.push_async_callback(watch.close)
             sender = Sender(run.context, requests.executor, factory)
             stack.push_async_callback(sender.close)
-            mocks = [each for each in run.topology.mocks.values() if isinstance(each, MockServer)]
-            effects = stack.enter_context(closing(MockEffects(mocks)))
-            observer = Observer(databases, watch, Relevance(), effects, run.context.now)
             services = Services(
                 run.topology, factory, statements.waiter, databases.nodes, databases.servers
             )
+            journal = Journal(block.rules)
+            mocks = [each for each in run.topology.mocks.values() if isinstance(each, MockServer)]
+            periodic = journal.judge.known.relevance.periodic_routes
+            effects = stack.enter_context(
+                closing(MockEffects(mocks, periodic, services.is_worker_at))
+            )
+            observer = Observer(databases, watch, journal, effects, run.context.now)
             ledger = Ledger(observer, services.cluster_of, services.workers)
             session = RaceSession(block, earlier, sender, ledger)
             evaluate = statements.steps.verdict_on
@@ -64,7 +68,7 @@ async def explore_together(
             versions = statements.upgrader.versions
             incidents = Incidents(block.incidents, services, versions, run.context)
             await incidents.select_nodes()
-            search = Search(runner, services, run.config.options.calls, block, incidents)
-            await explore(run.config, run.recorder, block, search)
+            context = SearchContext(runner, incidents)
+            await Exploration(run.config, run.recorder, block, context).run()
     except DatabaseError as error:
         raise Inconclusive(f"`{TEXT}` could not compare the tables: {error}") from None

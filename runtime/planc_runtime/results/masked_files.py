@@ -11,7 +11,7 @@ import os
 import re
 import shutil
 import zlib
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
@@ -22,12 +22,12 @@ from planc_host.atomic_files import editing_copy
 from planc_host.file_extents import extents
 from planc_runtime.interfaces.exact_json import json_text, parse_json
 from planc_runtime.results.own_records import RecordRedactor, computed_numbers
-from planc_runtime.results.redaction import RECORD, Mask, Redactor
+from planc_runtime.results.redaction import RECORD, TRIALS, Mask, Redactor
 from planc_runtime.results.word_search import Range
 
 USERS_FOLDERS = ("data", "files")
 """The folders of a scenario that its nodes and its plan's Python code fill."""
-_NUMBERED = ("history.jsonl", RECORD)
+_NUMBERED = ("history.jsonl", RECORD, TRIALS)
 """The files whose values a judge compares. Those of one folder share their numbers."""
 _PLAN = "source.plan"
 
@@ -119,19 +119,20 @@ class FolderRedactor:
                 return False
         is_numbered = path.name in _NUMBERED
         records = self._numbering if is_numbered else RecordRedactor(self.redactor, plan=self._plan)
+        redact = records.strings if path.name == TRIALS else records.record
         lines = _lines_of(path) if path.suffix == ".jsonl" else [path.read_bytes()]
         with editing_copy(path) as copy, copy.open("wb") as masked:
-            masked.writelines(self._record(each, records) + b"\n" for each in lines)
+            masked.writelines(self._record(each, redact) + b"\n" for each in lines)
         return True
 
-    def _record(self, text: bytes, records: RecordRedactor) -> bytes:
+    def _record(self, text: bytes, redact: Callable[[Any], Any]) -> bytes:
         if not self.redactor.search.is_in(text):
             return text
         try:
             row = parse_json(text)
         except ValueError:  # A process that has died can leave half a line.
             return self.redactor.masked(text)
-        return json_text(records.record(row)).encode()
+        return json_text(redact(row)).encode()
 
     def _replace(self, path: Path, text: str) -> bool:
         if text == self._plan:

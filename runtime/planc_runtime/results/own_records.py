@@ -85,6 +85,14 @@ class RecordRedactor:
             return dict(self._open_item(key, each) for key, each in value.items())
         return dict(self._item(key, each, self._mask) for key, each in value.items())
 
+    def strings(self, value: Any) -> Any:
+        """Redact a record whose keys are planc's, and which has the user's values as strings."""
+        if isinstance(value, dict):
+            return {key: self.strings(each) for key, each in value.items()}
+        if isinstance(value, list):
+            return list(map(self.strings, value))
+        return self._redactor.text(value, self._mask) if isinstance(value, str) else value
+
     def plan_text(self, text: str) -> str:
         """A mask in the place of a keyword or of a word in a title would give the secret away."""
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from planc_runtime.results.secret_search import SecretSearch
 
-RECORD = "record.jsonl"
+RECORD, TRIALS = "record.jsonl", "trials.jsonl"
 
 type Mask = Callable[[bytes], bytes]
 

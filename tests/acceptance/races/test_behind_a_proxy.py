@@ -73,12 +73,14 @@ def run(folder, mode, calls, *lines, worker="", only=None):
     return explore(folder, mode, block, plan=PLAN, worker=worker, allow=start, arguments=arguments)
 
 
+@pytest.mark.nightly
 def test_a_server_without_a_declared_port_is_crashed_between_its_commits(tmp_path):
     summary = run(tmp_path, "commits-twice restarts-slowly", ["transfer"], only="kiosk.transfer")
 
     assert findings(summary) == ['lost-amount by kiosk.transfer in "accounts"']
 
 
+@pytest.mark.nightly
 def test_one_ticket_for_two_people_is_undecided_and_a_stale_read_after_an_error_is_named(tmp_path):
     summary = run(tmp_path, "", ["admit", "relabel", "label"], "isolate till")
 

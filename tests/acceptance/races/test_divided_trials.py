@@ -39,7 +39,8 @@ def test_two_stacks_run_the_trials_of_one_and_find_the_same(tmp_path, monkeypatc
     assert [suite.get("tests") for suite in ElementTree.parse(junit).getroot()] == ["1", "3"]
 
 
-@pytest.mark.parametrize("stacks", ["1", pytest.param("2", marks=pytest.mark.nightly)])
+@pytest.mark.nightly
+@pytest.mark.parametrize("stacks", ["1", "2"])
 def test_the_first_failure_ends_the_block_if_that_is_asked_for(tmp_path, monkeypatch, stacks):
     monkeypatch.setenv("PLANC_STACKS", stacks)
     block = [BOOK, VOTE, "crash web"]

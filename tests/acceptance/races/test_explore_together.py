@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.result_kinds import ResultKind
 from support import launch
+
+from .corpus.live_runs import rechecked
 
 pytestmark = pytest.mark.system
 
@@ -103,7 +104,7 @@ def explore(folder, mode, block, product="sqlite", *, arguments=("run",), plan=P
     if " could not run)" in done.stdout:
         pytest.skip(done.stdout)
     path = max(folder.glob("reports/*/scenarios/*/summary.json"), key=lambda e: e.stat().st_mtime)
-    return ScenarioSummary.find(path.parent)
+    return rechecked(path.parent)
 
 
 def races(summary):
@@ -115,6 +116,7 @@ def findings(summary):
     return sorted(" ".join(each.evidence[-1].split()[1:-1]) for each in races(summary))
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("product", products("postgres"))
 def test_each_bug_is_one_finding(tmp_path, product):
     block = EVERYTHING
@@ -138,6 +140,7 @@ def test_each_bug_is_one_finding(tmp_path, product):
     assert findings(explore(tmp_path, "buggy", block, product)) == sorted(expected)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("product", products("sqlite"))
 def test_the_healthy_service_passes(tmp_path, product):
     block = [*EVERYTHING, "call api.tip()", "call api.cancel(show)"]
@@ -169,12 +172,33 @@ def test_a_finding_shows_its_statements_and_its_replay_passes_on_the_fix(tmp_pat
     assert explore(tmp_path, "", block, "mariadb", arguments=replay).verdict == "passed"
 
 
+@pytest.mark.nightly
 def test_a_server_error_that_only_an_overlap_causes_fails(tmp_path):
     block, replay = ["call api.create(7)"], ("run", "--calls", "api.create,api.create")
 
     summary = explore(tmp_path, "buggy", block, arguments=replay)
 
     assert findings(summary) == ["server-error by api.create"]
+
+
+@pytest.mark.parametrize(("mode", "harms"), [("buggy", ["double-write"]), ("", [])])
+def test_a_lost_answer_must_not_store_a_write_twice(tmp_path, mode, harms):
+    replay = ("run", "--calls", "api.tip")
+
+    summary = explore(tmp_path, mode, ["call api.tip()"], "postgres", arguments=replay)
+
+    assert [each.split()[0] for each in findings(summary)] == harms
+    assert summary.verdict == ("failed" if harms else "passed")
+
+
+@pytest.mark.parametrize(("mode", "harms"), [("buggy", ["lost-data"]), ("", [])])
+def test_a_crash_between_two_commits_must_lose_nothing(tmp_path, mode, harms):
+    block = ["call api.annotate(show, unique_number())"]
+
+    summary = explore(tmp_path, mode, block, arguments=("run", "--calls", "api.annotate"))
+
+    assert [each.split()[0] for each in findings(summary)] == harms
+    assert summary.verdict == ("failed" if harms else "passed")
 
 
 def test_a_known_race_that_is_fixed_fails(tmp_path):
@@ -184,6 +208,7 @@ def test_a_known_race_that_is_fixed_fails(tmp_path):
     assert explore(tmp_path, "", block).verdict == "failed"
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("mode", "verdict"), [("single", "inconclusive"), ("mutex", "passed")])
 def test_one_worker_is_inconclusive_but_a_mutex_passes(tmp_path, mode, verdict):
     summary = explore(tmp_path, f"buggy {mode}", [BOOK])
@@ -194,6 +219,7 @@ def test_one_worker_is_inconclusive_but_a_mutex_passes(tmp_path, mode, verdict):
     assert ("own lock" in excuses) == (mode == "mutex")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("mode", "verdict"), [("single", "passed"), ("bans", "inconclusive")])
 def test_idle_faults_excuse_one_worker_but_no_harm_that_cannot_be_repeated(tmp_path, mode, verdict):
     summary = explore(tmp_path, f"buggy {mode}", [BOOK], allow='allow idle-faults "one worker"')
@@ -202,6 +228,7 @@ def test_idle_faults_excuse_one_worker_but_no_harm_that_cannot_be_repeated(tmp_p
     assert ("lost-update by api.book" in summary.because) == (mode == "bans")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("mode", "count"), [("buggy cache", 1), ("cache", 0)])
 def test_a_cache_that_outlasts_a_restore_gets_fresh_records(tmp_path, mode, count):
     summary = explore(tmp_path, mode, [BOOK])
@@ -223,6 +250,7 @@ def test_a_database_of_the_user_is_never_restored(tmp_path, monkeypatch):
     assert any("planc may not have created" in each for each in summary.remarks)
 
 
+@pytest.mark.nightly
 def test_a_refusal_with_the_status_200_is_no_acknowledgement(tmp_path):
     block = ['call api.host(show, "first")', 'call api.host(show, "second")']
 
@@ -237,6 +265,7 @@ def test_a_call_that_never_works_fails_at_its_line(tmp_path):
     assert [each.text for each in summary.expectations] == ["call api.book(999)"]
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("mode", "count"), [("keeps_show", 1), ("fixed", 0)])
 def test_a_read_that_also_fails_in_series_is_an_excuse(tmp_path, mode, count):
     block = ["call api.programme()", "call api.cancel(show)"]
@@ -249,6 +278,7 @@ def test_a_read_that_also_fails_in_series_is_an_excuse(tmp_path, mode, count):
     assert all("api.programme after api.cancel" in each for each in texts)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("mode", "harms"), [("garbles", ["broken-read"]), ("garbles mutex", [])])
 def test_a_read_that_an_overlap_breaks_fails_although_the_tables_are_right(tmp_path, mode, harms):
     block = ["call api.tip()", "call api.programme()"]

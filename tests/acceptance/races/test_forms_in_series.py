@@ -49,6 +49,7 @@ scenario "no harm" {{
 """
 
 
+@pytest.mark.nightly
 def test_a_form_that_picks_another_record_passes_and_a_racy_check_of_a_version_fails(tmp_path):
     require_sandbox(tmp_path)
     shutil.copy(bookmarks.__file__, tmp_path)

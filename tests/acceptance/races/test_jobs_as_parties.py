@@ -54,6 +54,7 @@ def test_a_job_that_undoes_the_next_call_fails_although_a_timer_has_its_table(tm
     assert findings(summary) == [LOST_TITLE]
 
 
+@pytest.mark.nightly
 def test_a_job_that_comes_after_the_block_makes_the_scenario_begin_again(tmp_path):
     assert findings(explore(tmp_path, "buggy", product="postgres", arguments=RENAMING)) == [
         LOST_TITLE

@@ -1,6 +1,6 @@
 """No release loses a finding on the pairs of a bug and its fix, or on the corpus of applications.
 
-`kept_findings.toml` lists the pairs. Their files are outside the repository, in ../shared/cases.
+`kept_findings.toml` lists the pairs. Their files are in `services`.
 `PLANC_TWIN_RUNS=10` repeats each healthy twin, with and without a further stack.
 """
 
@@ -21,12 +21,13 @@ from tests.benchmarks.applications.table import measure
 from tests.commands.init.test_init_command import planc, require_sandbox
 
 from planc_runtime.engine.stack_pool import COUNT_VARIABLE
-from planc_runtime.results.summary import ScenarioSummary
 from support.docker import require_engine
+
+from .corpus.live_runs import rechecked
 
 pytestmark = pytest.mark.system
 
-CASES = Path(__file__).absolute().parents[4] / "shared/cases"
+SERVICES = Path(__file__).with_name("services")
 _LINE = re.compile(r'(?:xfail|allow) (\S+ by [\w.]+(?: in "[^"]+")?) "REASON"')
 
 
@@ -62,11 +63,7 @@ class Pair:
         return bool(self.fix or not self.findings or self.kind)
 
     def project(self, folder, replacement):
-        if not (source := CASES / self.key.partition(":")[0]).is_dir():
-            pytest.skip(f"{source} is missing")
-        project = shutil.copytree(source, folder / "project", copy_function=shutil.copyfile)
-        for each in (project, *filter(Path.is_dir, project.rglob("*"))):
-            each.chmod(0o755)
+        project = shutil.copytree(SERVICES / self.key.partition(":")[0], folder / "project")
         require_sandbox(project)
         if self.needs and subprocess.call(["sh", "-c", self.needs], cwd=project):
             pytest.skip(f"`{self.needs}` has failed")
@@ -83,7 +80,11 @@ class Pair:
         shutil.rmtree(project / "reports", ignore_errors=True)
         print(planc(project, "run", *plans, *selection, "--on", "local", "-n", "1")[1])
         [file] = project.glob("reports/*/scenarios/*/summary.json")
-        return ScenarioSummary.find(file.parent)
+        return rechecked(file.parent)
+
+
+_LISTED = tomllib.loads(Path(__file__).with_name("kept_findings.toml").read_text())
+PAIRS = [Pair(key, **fields) for key, fields in _LISTED.items()]
 
 
 def replace_in_plans(project, old, new):
@@ -91,18 +92,17 @@ def replace_in_plans(project, old, new):
         plan.write_text(plan.read_text().replace(old, new))
 
 
-def findings_of(summary):
-    results = [each for each in summary.expectations if each.result != "passed"]
+def lines_in(results):
+    """Return what the lines name that would accept some results."""
+    results = list(results)
     found = set(_LINE.findall("\n".join(t for e in results for t in (e.measured, *e.evidence))))
     return found | {each.symptom for each in results if each.symptom == "invariant"}
 
 
 def pairs(is_wanted):
-    listed = tomllib.loads(Path(__file__).with_name("kept_findings.toml").read_text())
     return [
         pytest.param(pair, id=pair.key, marks=() if pair.is_daily else pytest.mark.nightly)
-        for key, fields in listed.items()
-        if is_wanted(pair := Pair(key, **fields))
+        for pair in filter(is_wanted, PAIRS)
     ]
 
 
@@ -115,7 +115,7 @@ def _services_use_this_python(monkeypatch):
 def test_a_bug_keeps_its_findings(pair, tmp_path):
     summary = pair.run(pair.project(tmp_path, pair.bug), "buggy")
 
-    assert findings_of(summary) >= set(pair.findings)
+    assert lines_in(e for e in summary.expectations if e.result != "passed") >= set(pair.findings)
     assert summary.verdict == pair.verdict
 
 
@@ -138,4 +138,7 @@ def test_an_application_keeps_the_races_and_bugs_of_its_manifest(variant, tmp_pa
         pytest.skip("the corpus is not installed; see tests/benchmarks/applications/README.md")
     require_engine()
 
-    assert [row.cells for row in measure(variant, tmp_path, CACHE) if not row.is_expected] == []
+    for row in measure(variant, tmp_path, CACHE):
+        assert row.is_expected, row.cells
+        for trials in tmp_path.glob("**/scenarios/*/trials.jsonl"):
+            rechecked(trials.parent)

@@ -88,6 +88,7 @@ def test_one_worker_rules_out_no_race_inside_a_statement(tmp_path):
     assert (summary.verdict, "could not overlap" in summary.because) == ("inconclusive", True)
 
 
+@pytest.mark.nightly
 def test_a_restore_hides_no_deadlock_on_a_gap(tmp_path):
     summary = explore(tmp_path, "", ["call api.register()", "call api.leave(1)"], "mariadb")
 

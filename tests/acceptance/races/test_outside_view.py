@@ -80,6 +80,7 @@ REMINDERS = "api.remind,api.remind"
 ONE_MAIL = "expect count(mail.requests) <= 1"
 
 
+@pytest.mark.nightly
 def test_each_bug_is_found(tmp_path):
     summary = explore(tmp_path, "buggy", EVERYTHING)
 
@@ -93,6 +94,7 @@ def test_each_bug_is_found(tmp_path):
     assert any("kept lowering cards.cents" in each for each in summary.remarks)
 
 
+@pytest.mark.nightly
 def test_the_healthy_twin_passes_although_its_sessions_race(tmp_path):
     block = [*calls("lend", "announce", "draw", "tickets", "balanced"), ONE_MAIL]
 
@@ -105,18 +107,20 @@ def test_the_healthy_twin_passes_although_its_sessions_race(tmp_path):
     assert "not tried at a limit, because 26 calls reached none: api.draw" in summary.remarks
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("quota", "status"), [(1, 429), (3, 429), (3, 500)])
-@pytest.mark.sampled(1)
 def test_a_limit_in_the_database_may_have_any_status(tmp_path, quota, status):
     summary = explore(tmp_path, "buggy", [f"call api.reserve({quota}, {status})"])
 
     assert findings(summary) == ['duplicate by api.reserve in "sales"']
 
 
+@pytest.mark.nightly
 def test_a_quota_that_holds_is_tested(tmp_path):
     assert explore(tmp_path, "", ["call api.reserve(1, 429)"]).verdict == "passed"
 
 
+@pytest.mark.nightly
 def test_a_refusal_that_outlasts_a_restore_is_no_limit(tmp_path):
     summary = explore(tmp_path, "buggy limiter", ["call api.reserve(3, 429)"])
 
@@ -124,6 +128,7 @@ def test_a_refusal_that_outlasts_a_restore_is_no_limit(tmp_path):
     assert any("a rate limit or an error came first: api.reserve" in e for e in summary.remarks)
 
 
+@pytest.mark.nightly
 def test_a_known_lost_update_does_not_hide_the_limit(tmp_path):
     known = [f'xfail {harm} by api.buy "known"' for harm in ("lost-update", "lost-amount")]
 
@@ -132,6 +137,7 @@ def test_a_known_lost_update_does_not_hide_the_limit(tmp_path):
     assert findings(summary) == ['duplicate by api.buy in "sales"']
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("mode", ["buggy", "buggy polite trail"])
 def test_a_call_that_an_earlier_one_excludes_is_tried_before_it(tmp_path, mode):
     summary = explore(tmp_path, mode, ["call api.sell()", "let unused = call api.donate()"])
@@ -139,6 +145,7 @@ def test_a_call_that_an_earlier_one_excludes_is_tried_before_it(tmp_path, mode):
     assert 'both-succeed by api.sell in "gifts"' in findings(summary)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(("mode", "expected"), [("buggy", ["double-effect"]), ("buggy keyed", [])])
 def test_a_mail_counts_twice_unless_it_has_a_key(tmp_path, mode, expected):
     summary = explore(tmp_path, mode, calls("announce"))
@@ -146,6 +153,7 @@ def test_a_mail_counts_twice_unless_it_has_a_key(tmp_path, mode, expected):
     assert [each.symptom for each in races(summary)] == expected
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("block", "line"),
     [
@@ -161,6 +169,7 @@ def test_an_invariant_is_checked_after_each_trial(tmp_path, block, line):
     assert failed_lines(explore(tmp_path, "buggy keyed", block + allowed)) == {line}
 
 
+@pytest.mark.nightly
 def test_an_invariant_is_checked_after_each_serial_run(tmp_path):
     line = "expect call api.tickets() has len(json.value) == 1"
 
@@ -170,12 +179,14 @@ def test_an_invariant_is_checked_after_each_serial_run(tmp_path):
     assert "after 2 calls of api.draw" in summary.expectations[0].measured
 
 
+@pytest.mark.nightly
 def test_an_invariant_is_checked_where_a_limit_is_missing(tmp_path):
     line = "expect call api.tickets() has len(json.value) <= 10"
 
     assert failed_lines(explore(tmp_path, "", [*calls("draw"), line])) == {line}
 
 
+@pytest.mark.nightly
 def test_an_invariant_can_use_a_query(tmp_path):
     block = [*calls("give"), "let least = call tables.poorest() on web", "expect least >= 0"]
 
@@ -185,6 +196,7 @@ def test_an_invariant_can_use_a_query(tmp_path):
     assert not any("tables.poorest" in each for each in summary.remarks)
 
 
+@pytest.mark.nightly
 def test_a_lock_that_two_calls_get_shows_while_one_waits_for_a_mock(tmp_path):
     summary = explore(tmp_path, "buggy", calls("remind"), arguments=("run", "--calls", REMINDERS))
 
@@ -193,6 +205,7 @@ def test_a_lock_that_two_calls_get_shows_while_one_waits_for_a_mock(tmp_path):
     assert any("waits for a mock's answer" in each for each in race.evidence)
 
 
+@pytest.mark.nightly
 def test_a_write_outside_the_tables_needs_a_line(tmp_path):
     block = calls("prolong", "wish", "tickets")
     line = 'allow untested by api.wish "REASON"'
@@ -203,6 +216,7 @@ def test_a_write_outside_the_tables_needs_a_line(tmp_path):
     assert explore(tmp_path, "", [*block, line]).verdict == "passed"
 
 
+@pytest.mark.nightly
 def test_idle_faults_do_not_excuse_data_that_was_not_read(tmp_path):
     allow = 'allow idle-faults "one worker"'
 
@@ -212,18 +226,21 @@ def test_idle_faults_do_not_excuse_data_that_was_not_read(tmp_path):
     assert "api.digitize, because it may change pg_largeobject" in summary.because
 
 
+@pytest.mark.nightly
 def test_a_failed_restore_does_not_end_the_search(tmp_path):
     summary = explore(tmp_path, "buggy index", calls("prolong"))
 
     assert findings(summary) == ['lost-update by api.prolong in "reading_sessions"']
 
 
+@pytest.mark.nightly
 def test_a_write_through_a_function_is_stopped_half_way(tmp_path):
     summary = explore(tmp_path, "buggy function", calls("give"), "postgres")
 
     assert findings(summary) == ['lost-amount by api.give in "cards"']
 
 
+@pytest.mark.nightly
 def test_a_read_that_stays_stale_fails_without_an_incident(tmp_path):
     summary = explore(tmp_path, "", calls("lend", "copies"), "postgres")
 

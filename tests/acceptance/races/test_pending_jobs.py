@@ -8,6 +8,7 @@ from .test_writing_reads import explore
 pytestmark = pytest.mark.system
 
 
+@pytest.mark.nightly
 def test_one_job_at_a_time_is_no_lost_update(tmp_path):
     summary = explore(tmp_path, ["export_it()", "recount()"], mode="locked")
 

@@ -8,9 +8,8 @@ from pathlib import Path
 import pytest
 from tests.commands.init.test_init_command import planc, require_sandbox
 
-from planc_runtime.results.summary import ScenarioSummary
-
 from . import ledger
+from .corpus.live_runs import rechecked
 from .test_explore_together import findings
 
 pytestmark = pytest.mark.system
@@ -57,7 +56,7 @@ def edit(file, pattern, replacement):
 def run(project, *options):
     print(planc(project, "run", *options)[1])
     (file,) = project.glob("reports/*/**/test_*/**/summary.json")
-    return ScenarioSummary.find(file.parent)
+    return rechecked(file.parent)
 
 
 def test_a_healthy_service_passes_although_a_crash_ends_its_sessions(on_postgres, tmp_path):
@@ -112,6 +111,7 @@ def with_slow_queue(recorded, folder, mode):
     return project
 
 
+@pytest.mark.nightly
 def test_a_slow_queue_beside_a_timer_is_no_lost_update(on_postgres, tmp_path):
     summary = run(with_slow_queue(on_postgres, tmp_path, "wakes ticks"))
 
@@ -120,6 +120,7 @@ def test_a_slow_queue_beside_a_timer_is_no_lost_update(on_postgres, tmp_path):
     assert remark.startswith("not tested: what a timer")
 
 
+@pytest.mark.nightly
 def test_the_ticks_of_a_timer_are_no_work_of_a_write(on_postgres, tmp_path):
     project = shutil.copytree(on_postgres, tmp_path / "ledger")
     edit(project / "plans/start.plan", "healthy", "ticks")
@@ -154,6 +155,7 @@ def test_a_further_stack_that_has_missed_a_slow_job_begins_again(
     assert summary.expectations[-1].data["stacks"] == 2
 
 
+@pytest.mark.nightly
 def test_a_write_that_must_precede_a_slow_job_is_tested(on_postgres, tmp_path):
     project = with_slow_queue(on_postgres, tmp_path, "")
     edit(project / "plans/service_requests.plan", "cookies", 'cookies\nrecall_it() POST "/recalls"')
@@ -166,6 +168,7 @@ def test_a_write_that_must_precede_a_slow_job_is_tested(on_postgres, tmp_path):
     assert any(each.endswith("without it: web_client.recall_it") for each in summary.remarks)
 
 
+@pytest.mark.nightly
 def test_a_job_that_breaks_the_next_call_fails(on_postgres, tmp_path):
     summary = run(with_slow_queue(on_postgres, tmp_path, "chokes"), "--calls", "visitor.sign_up")
 
@@ -173,6 +176,7 @@ def test_a_job_that_breaks_the_next_call_fails(on_postgres, tmp_path):
     assert "does not work even without an overlap" in summary.expectations[0].measured
 
 
+@pytest.mark.nightly
 def test_a_job_that_no_trial_awaits_is_untested(on_postgres, tmp_path):
     project = with_slow_queue(on_postgres, tmp_path, "dawdles miscounts")
 
@@ -207,6 +211,7 @@ def test_another_option_reuses_the_recording_and_an_early_answer_fails(tmp_path)
     assert findings(summary) == ['partial-write by web_client.create_entry in "entries"']
 
 
+@pytest.mark.nightly
 def test_a_refused_write_is_named_and_the_others_are_tested(on_postgres, tmp_path):
     project = shutil.copytree(on_postgres, tmp_path / "ledger")
     edit(project / "plans/service_requests.plan", 'POST "/entries"', 'POST "/moved"')
@@ -222,6 +227,7 @@ def test_a_refused_write_is_named_and_the_others_are_tested(on_postgres, tmp_pat
     assert summary.expectations[-1].data["refused_call"]
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("call", "is_named"), [("web_client.create_entry", True), ("visitor.sign_up", False)]
 )
@@ -236,6 +242,7 @@ def test_a_key_that_does_not_stop_a_repetition_is_named(on_postgres, tmp_path, c
     assert any(f"the idempotency key of {call};" in each for each in summary.remarks) is is_named
 
 
+@pytest.mark.nightly
 def test_a_constant_id_works_again_after_a_crash_has_ended_the_session(on_postgres, tmp_path):
     project = shutil.copytree(on_postgres, tmp_path / "ledger")
     edit(
@@ -247,6 +254,7 @@ def test_a_constant_id_works_again_after_a_crash_has_ended_the_session(on_postgr
     assert run(project, "--calls", "web_client.undo_it").verdict == "passed"
 
 
+@pytest.mark.nightly
 def test_allow_untested_accepts_no_server_error(on_postgres, tmp_path):
     project = shutil.copytree(on_postgres, tmp_path / "ledger")
     edit(project / "plans/service_requests.plan", "text:", "misspelled:")
@@ -256,6 +264,7 @@ def test_allow_untested_accepts_no_server_error(on_postgres, tmp_path):
     assert run(project).verdict == "failed"
 
 
+@pytest.mark.nightly
 def test_a_quota_of_unique_names_and_a_check_behind_a_cache_are_tested(tmp_path):
     use = USE.partition('send("/entries"')[0]
     record(tmp_path, use=f'{use}send("/bills", title="Office chairs"); send("/refunds", target=1)')
@@ -276,6 +285,7 @@ def with_worker(on_postgres, tmp_path_factory):
     return record(tmp_path_factory.mktemp("worker"), *options, use=use)
 
 
+@pytest.mark.nightly
 def test_a_worker_that_takes_jobs_only_after_the_trials_is_no_pass(with_worker, tmp_path):
     project = shutil.copytree(with_worker, tmp_path / "ledger")
     edit(project / "plans/start.plan", "healthy", "warms-up")
@@ -323,6 +333,7 @@ def test_trials_during_the_watch_find_the_same_also_if_it_shows_a_slow_timer(
     assert any("refunds" in each for each in summary.remarks) is (mode == "ticks")
 
 
+@pytest.mark.nightly
 def test_a_limit_that_only_the_rows_show_is_tested(on_postgres, tmp_path):
     project = shutil.copytree(on_postgres, tmp_path / "ledger")
     edit(project / "plans/service_requests.plan", 'POST "/entries"', 'POST "/seats"')

@@ -65,12 +65,13 @@ def explore(project, calls, *options, mode="racy", setting="ok on 302", allowed=
     return run(project, "--on", "local", *options)
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("name", "arguments"),
     [
-        pytest.param("ticket", "", marks=pytest.mark.nightly),
+        ("ticket", ""),
         ("ticket_later", ""),
-        pytest.param("declared", "1", marks=pytest.mark.nightly),
+        ("declared", "1"),
     ],
 )
 def test_the_race_of_a_get_is_found(tmp_path, name, arguments):
@@ -81,6 +82,7 @@ def test_the_race_of_a_get_is_found(tmp_path, name, arguments):
     assert findings(summary) == [f'duplicate by member.{name} in "tickets"']
 
 
+@pytest.mark.nightly
 def test_a_line_keeps_a_log_a_token_or_a_count_of_views_from_being_a_write(tmp_path):
     reads = ["enter", "away", "profile", "news", "form"]
     calls = [f"{name}()" for name in (*reads, "ticket")]
@@ -92,6 +94,7 @@ def test_a_line_keeps_a_log_a_token_or_a_count_of_views_from_being_a_write(tmp_p
     assert any("the plan allows their bookkeeping: member.enter" in e for e in summary.remarks)
 
 
+@pytest.mark.nightly
 def test_a_get_that_counts_is_a_write_without_that_line(tmp_path):
     summary = explore(tmp_path, ["profile()"], "--calls", "member.profile,member.profile")
 
@@ -118,12 +121,14 @@ def test_init_writes_that_line_and_keeps_a_read_that_follows_a_write(tmp_path):
     assert len(re.findall(r"call \S+calm", plan)) == 2, plan
 
 
+@pytest.mark.nightly
 def test_two_requests_without_a_cookie_may_get_a_cart_each(tmp_path):
     summary = explore(tmp_path, ["open_cart()"], "--calls", "member.open_cart,member.open_cart")
 
     assert summary.verdict == "passed"
 
 
+@pytest.mark.nightly
 def test_a_page_that_changes_a_record_is_a_write(tmp_path):
     summary = explore(tmp_path, ["ticket_page()", "download()", "heartbeat()", "guest_pass()"])
 

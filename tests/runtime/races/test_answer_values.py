@@ -6,9 +6,9 @@ from unittest.mock import Mock
 import pytest
 
 from planc_runtime.databases.contents import TableRows
-from planc_runtime.races import answer_values
-from planc_runtime.races.answer_values import Orders
-from planc_runtime.races.changes import change_between
+from planc_runtime.races.judge import answer_values
+from planc_runtime.races.judge.answer_values import Orders
+from planc_runtime.races.stack.table_comparison import change_between
 
 
 def reply(value):

@@ -8,8 +8,11 @@ import pytest
 from redis import Redis
 from tests.runtime.clients.test_redis import HOST, server  # noqa: F401 (a fixture)
 
-from planc_runtime.races import cache_entries
+from planc_runtime.races.judge.discrepancies import Discrepancy
+from planc_runtime.races.judge.stale_reads import _expires_within, with_lifetime
+from planc_runtime.races.study import cache_entries
 from planc_vocabulary.products import REDIS
+from support.scripted_trials import judged
 
 WEEK, KEY = 7 * 86_400, b'price:"tea" \xff\n'
 
@@ -62,8 +65,10 @@ def test_the_expiry_of_an_answer(server, read, expires, monkeypatch):  # noqa: F
         runner = Mock(**{"sender.send": AsyncMock(side_effect=lambda _: read(redis))})
         entries = cache_entries.CacheEntries(runner, services)
         await entries.learn(Mock(), ["read"])
-        assert await entries.expires_within(Mock(), "read", 90) is bool(expires)
-        left = await entries.seconds_left(Mock(), "read")
+        uses = await entries.uses_of(Mock(), "read")
+        assert judged(_expires_within(None, "read", 90), lambda _: uses) is bool(expires)
+        stale = Discrepancy("read", None, (), [], [])
+        left = judged(with_lifetime(None, stale), lambda _: uses).seconds_left
         return None if left is None else left <= 90
 
     with Redis(HOST, port, db=3, protocol=2) as redis:

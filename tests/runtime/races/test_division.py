@@ -6,29 +6,45 @@ from pathlib import Path
 from random import Random
 from tempfile import TemporaryDirectory
 from types import SimpleNamespace
-from unittest.mock import AsyncMock, MagicMock, Mock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from planc_runtime.engine.stack_pool import StackPool
-from planc_runtime.races.changes import Aspect, Place
-from planc_runtime.races.division import Division, StackLost
-from planc_runtime.races.fixed_set import FixedSet, OwnStack, merged_alarms
-from planc_runtime.races.further_stacks import FirstStack
-from planc_runtime.races.search import Search
-from planc_runtime.races.trials import Alarm, Method, Rank, Round, Tally, Trial
+from planc_runtime.races.judge.alarms import Alarm
+from planc_runtime.races.judge.rulings import Ruling
+from planc_runtime.races.judge.stack_results import Tally, summed
+from planc_runtime.races.record.changes import Aspect, Place
+from planc_runtime.races.record.entries import BlockFacts
+from planc_runtime.races.record.trials import (
+    Ending,
+    Method,
+    Rank,
+    Round,
+    Subject,
+    SubjectKind,
+    Trial,
+)
+from planc_runtime.races.search.division import Division, StackLost
+from planc_runtime.races.search.fixed_set import FixedSet, OwnStack, merged_alarms
+from planc_runtime.races.search.further_stacks import FirstStack
+from planc_runtime.races.search.search import Search
+from planc_runtime.races.search.series import SearchContext
+from planc_runtime.races.stack.journal import Journal
 from planc_vocabulary.overlaps import Harm
+from support.scripted_trials import studied
 
 ROUNDS = [Round.SECOND, *[Round.FURTHER] * 4, Round.INCIDENTS, Round.CRASHES, Round.RESTARTS]
 
 
-class Subject:
+class Harmful:
     """Its trials and their harms depend on the seed, and their durations on the stack."""
 
     def __init__(self, seed, number, log, pace):
         random = Random(f"{seed} {number}")
         name = f"api.write{number % 3}"
-        self.entries = [Mock(call=SimpleNamespace(name=name), statements=[])]
+        self.entries = (studied(name),)
+        self.subject = Subject(number, SubjectKind.PAIR, self.entries)
         rounds = [Round.FIRST, *random.choices(ROUNDS, k=8)]
         self.pending = [Trial(Method.HOLD, Rank(each, turn=at)) for at, each in enumerate(rounds)]
         self._harms = {each: random.choice("ab") for each in self.pending if random.random() < 0.1}
@@ -37,24 +53,31 @@ class Subject:
     async def run_references(self):
         return True
 
-    async def attempt(self, trial):
+    def note_ending(self, _):
+        pass
+
+    async def ruling_on(self, trial, results):
         for _ in range(self._pace.randrange(20)):
             await asyncio.sleep(0)
         self._log.add((self._number, trial.rank))
         if trial not in self._harms:
-            return []
+            return Ruling(Ending.NO_DIFFERENCE)
         run = SimpleNamespace(number=self._number, writes=[])
         places = [Place(Aspect.ADDED, self._harms[trial])]
-        return [Alarm(Harm.DUPLICATE, self.entries[0], trial, run, places, {})]
+        results.report(alarm := Alarm(Harm.DUPLICATE, self.entries[0], trial, run, places, {}))
+        return Ruling(Ending.ALARMING, [alarm])
 
 
 class Stack(OwnStack):
     def __init__(self, seed, number, batches):
-        runner = MagicMock(observer=MagicMock(now=lambda: 0.0))
-        runner.observer.relevance.bookkeeping.is_secondary = lambda _: False
-        search = Search(runner, None, (), Mock(rules=(), known=()), Mock())
+        journal = Journal()
+        context = SearchContext(Mock(observer=Mock(now=float, journal=journal)), None)
+        gatherer = Mock(
+            ruling_on=lambda series, trial: series.ruling_on(trial, journal.judge.results)
+        )
+        search = Search(context, gatherer, BlockFacts(None))
         self.log, self._batches, pace = set(), batches, Random(f"{seed} pace {number}")
-        search.subjects = [Subject(seed, each, self.log, pace) for each in range(12)]
+        search.subjects = [Harmful(seed, each, self.log, pace) for each in range(12)]
         super().__init__(search)
 
     async def run(self, batch, precedents):
@@ -73,7 +96,7 @@ def explore(seed, lives):
         division = Division(stacks[0], lambda: None)
         for each in stacks:
             division.add(each)
-        await division.run(FixedSet(stacks[0].search, await stacks[0].plan()))
+        await division.run(FixedSet((), await stacks[0].plan()))
         alarms = merged_alarms((), division.results.values())
         return [(each.run.number, each.trial.rank) for each in alarms]
 
@@ -85,8 +108,7 @@ def explore(seed, lives):
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("lives", [[1000], [1000] * 3, [1000] * 14, [0], [2, 1000], [9]])
 def test_the_trials_and_the_alarms_are_those_of_one_stack(seed, lives, monkeypatch):
-    monkeypatch.setattr(Search, "_repeats_for_timer", AsyncMock(return_value=False))
-    monkeypatch.setattr(Search, "needless_trials", AsyncMock(return_value=[]))
+    monkeypatch.setattr(Search, "needless_trials", AsyncMock(return_value={}))
     monkeypatch.setattr(Search, "count_left_out", Mock())
     trials, alarms = explore(seed, [])
 
@@ -96,13 +118,13 @@ def test_the_trials_and_the_alarms_are_those_of_one_stack(seed, lives, monkeypat
 
 
 def test_the_tallies_of_two_stacks_add_up():
-    tally, other = Tally(void=1, overlapped={"a"}), Tally(void=2, overlapped={"b"}, apart=["c"])
+    first, other = Tally(overlapped={1}, behind_mutex=["a"]), Tally(overlapped={2})
     other.done[Method.HOLD] = 3
 
-    tally.add(other.take())
+    tally = summed(Tally(), [first, other, other])
 
-    assert (tally.void, tally.overlapped, tally.apart) == (3, {"a", "b"}, ["c"])
-    assert (tally.done.total(), other) == (3, Tally())
+    assert (tally.overlapped, tally.behind_mutex, tally.done.total()) == ({1, 2}, ["a"], 6)
+    assert first == Tally(overlapped={1}, behind_mutex=["a"])
 
 
 @pytest.mark.parametrize(
@@ -116,11 +138,11 @@ def test_the_tallies_of_two_stacks_add_up():
 )
 def test_only_data_that_planc_has_created_gets_further_stacks(databases, is_invited):
     runner = Mock(**{"observer.databases": SimpleNamespace(**databases)})
+    runner.observer.journal = Journal()
+    search = Search(SearchContext(runner, None), Mock(), BlockFacts(None))
 
     async def invite(pool):
-        with closing(
-            FirstStack(Search(runner, None, (), Mock(steps=()), Mock(faults=())), Mock(), pool)
-        ) as first:
+        with closing(FirstStack(search, pool, 0, Mock())) as first:
             await first.invite()
             return pool.wanted > 1
 

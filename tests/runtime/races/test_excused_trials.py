@@ -8,21 +8,30 @@ from planc_runtime.engine.record.claims import Heading
 from planc_runtime.engine.record.entries import Stated
 from planc_runtime.engine.record.stored_record import read_entries, write_record
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.races.conclusion import TEXT, _explored
-from planc_runtime.races.trials import Excuse, ExcusedTrial, Tally
+from planc_runtime.races.explain.results import TEXT, _with_excuses
+from planc_runtime.races.judge.alarms import Alarm, Excuse
+from planc_runtime.races.judge.stack_results import Tally
+from planc_runtime.races.record.changes import Aspect, Place
+from support.scripted_trials import TRIAL, run_of, studied
 
 
 def test_the_judge_excuses_the_differences_of_trials(tmp_path: Path) -> None:
-    export = Mock()
-    export.call.name = "export"
-    excused = [
-        ExcusedTrial(Excuse.BOOKKEEPING, "pay", ["sessions"]),
-        ExcusedTrial(Excuse.OTHER_REQUESTS, "edit", ["pages"]),
-        ExcusedTrial(Excuse.BOOKKEEPING, "order", ["logs", "sessions"]),
+    export = studied("export")
+
+    def excused(excuse, call, tables):
+        places = [Place(Aspect.ADDED, each) for each in tables]
+        return Alarm(excuse, export, TRIAL, run_of(studied(call)), places, {})
+
+    tally = Tally(one_job_at_a_time=[export, export])
+    tally.excused = [
+        excused(Excuse.BOOKKEEPING, "pay", ["sessions"]),
+        excused(Excuse.OTHER_REQUESTS, "edit", ["pages"]),
+        excused(Excuse.BOOKKEEPING, "order", ["logs", "sessions"]),
     ]
-    tally = Tally(excused=excused, one_job_at_a_time=[export, export])
     live, again = RunResults(), RunResults()
-    claim = _explored(Verdict(Result.PASSED, "9 trials"), tally)
+    claim = _with_excuses(
+        Verdict(Result.PASSED, "9 trials"), Mock(tally=tally, broken_in_series=())
+    )
     live.append(Stated(0, Heading("shop.plan:3", TEXT), claim, 1.0))
     write_record(live.record, tmp_path)
     for entry in read_entries(tmp_path):

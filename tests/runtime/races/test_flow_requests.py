@@ -6,7 +6,8 @@ import pytest
 
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.races.flow_requests import SentRequests, send_flow
+from planc_runtime.races.record.flow_requests import SentRequests
+from planc_runtime.races.stack.flows import send_flow
 
 PAGE = ("page", [])
 

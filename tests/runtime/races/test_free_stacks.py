@@ -6,10 +6,11 @@ from unittest.mock import Mock
 import pytest
 
 from planc_runtime.plan.statements.overlaps import KnownHarm
-from planc_runtime.races.division import BatchResult, Division, StackLost
-from planc_runtime.races.fixed_set import FixedSet, PlannedTrials
-from planc_runtime.races.incidents import NoRecovery
-from planc_runtime.races.trials import Alarm, Rank, Round
+from planc_runtime.races.judge.alarms import Alarm
+from planc_runtime.races.record.entries import NoRecovery
+from planc_runtime.races.record.trials import Rank, Round
+from planc_runtime.races.search.division import BatchResult, Division, StackLost
+from planc_runtime.races.search.fixed_set import FixedSet, PlannedTrials
 from planc_vocabulary.overlaps import Harm
 
 QUICK_PAIR, SLOW_PAIR, INCIDENTS, LIMIT = range(4)
@@ -19,7 +20,8 @@ PLANNED = PlannedTrials(
         [Rank(Round.FIRST, turn=1)],
         [Rank(Round.INCIDENTS, turn=turn) for turn in range(3)],
     ],
-    own_pairs=[[QUICK_PAIR]],
+    own_pairs={0: [QUICK_PAIR]},
+    needless={},
 )
 OFFER = (Round.FURTHER, False, Rank(Round.FURTHER))
 BROKEN = frozenset([NoRecovery("db1")])
@@ -54,7 +56,7 @@ def divide(first, *further):
         division = Division(first, lambda: None)
         for each in (*further, first):
             division.add(each)
-        await division.run(FixedSet(Mock(), PLANNED))
+        await division.run(FixedSet((), PLANNED))
 
     asyncio.run(run())
 
@@ -88,7 +90,7 @@ def test_further_stacks_work_before_the_first_joins_and_finish_only_afterwards()
         all_done = asyncio.Event()
         division = Division(first, lambda: len(division.results) == 6 and all_done.set())
         division.add(further)
-        trials = asyncio.create_task(division.run(FixedSet(Mock(), PLANNED)))
+        trials = asyncio.create_task(division.run(FixedSet((), PLANNED)))
         await all_done.wait()
         assert further not in further.log
         division.add(first)
@@ -112,7 +114,7 @@ def test_a_stop_awaits_the_first_stack_and_no_other():
         division = Division(first, lambda: division.stop())
         for each in stacks:
             division.add(each)
-        await division.run(FixedSet(Mock(), PLANNED))
+        await division.run(FixedSet((), PLANNED))
         return [batch.group for batch in division.results]
 
     assert asyncio.run(run(first, further)) == [QUICK_PAIR]

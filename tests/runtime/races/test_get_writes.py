@@ -7,10 +7,10 @@ import pytest
 
 from planc_runtime.databases.contents import TableRows
 from planc_runtime.plan.statements.overlaps import CallRule
-from planc_runtime.races.bookkeeping import tables_like_bookkeeping
-from planc_runtime.races.changes import change_between
-from planc_runtime.races.get_writes import GetWrites
-from planc_runtime.races.relevance import Relevance
+from planc_runtime.races.judge.bookkeeping import tables_like_bookkeeping
+from planc_runtime.races.judge.relevance import Relevance
+from planc_runtime.races.stack.table_comparison import change_between
+from planc_runtime.races.study.get_writes import GetWrites
 from planc_vocabulary.overlaps import BOOKKEEPING, UNTESTED
 
 POST = {"id": 1, "views": 7, "seen": None}

@@ -6,10 +6,12 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 from tests.support.virtual_service import sent_by, update
 
-from planc_runtime.races.changes import change_between
-from planc_runtime.races.pending_jobs import ignores_repetition
-from planc_runtime.races.runs import Runner
-from planc_runtime.races.stages import Write
+from planc_runtime.races.evidence.gatherer import Gatherer
+from planc_runtime.races.judge.pending_jobs import ignores_repetition
+from planc_runtime.races.record.calls import Write
+from planc_runtime.races.stack.table_comparison import change_between
+from planc_runtime.races.study.serial_runs import Runner
+from support.scripted_trials import json_reply, judged
 
 JOB_DELAY = 0.5
 
@@ -34,7 +36,7 @@ class Recounts:
             service.after(JOB_DELAY, update("totals", 0, sold=row["sold"] + 1, age=0))
         elif self.ends_job_first:
             await service.sleep(JOB_DELAY)
-        return Mock(succeeded=True, last_step=None, fields={"status": 200})
+        return json_reply()
 
 
 def is_excused(service, recounts, *, first_read_after=0.0):
@@ -51,19 +53,21 @@ def is_excused(service, recounts, *, first_read_after=0.0):
     async def ask():
         service.order = order
         entry = await service.with_job_found(None)
-        entry.acknowledgement = Mock()
         before = (await order()).contents
         await service.sleep(first_read_after)
         entry.at_response = change_between(before, await service.read())
         await service.sleep(JOB_DELAY)
         session = Mock(ledger=service.ledger, stage=restore, quiet=0.15)
+        session.job_finder = service.job_finder
         session.state_with = lambda contents: Mock(contents=contents)
         runner = ScriptedRunner(session, recounts, service.observer, AsyncMock())
         alone = await runner.extended(await runner.begin(None), Write(entry))
         apart = await runner.extended(alone, Write(entry))
-        return await ignores_repetition(runner, alone, apart, None)
+        return runner, alone, apart
 
-    return asyncio.run(ask())
+    runner, alone, apart = asyncio.run(ask())
+    gatherer, rule = Gatherer(runner, None), ignores_repetition(runner.known, alone, apart, None)
+    return judged(rule, lambda need: asyncio.run(gatherer._meet(need, Mock())))
 
 
 class ScriptedRunner(Runner):

@@ -5,9 +5,9 @@ from unittest.mock import Mock
 import pytest
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.races.expected_commits import ExpectedCommits
-from planc_runtime.races.job_claims import begun_job_matcher, busy_moment, claim_matcher
-from planc_runtime.races.ledger import Ledger
+from planc_runtime.races.act.job_claims import begun_job_matcher, busy_moment, claim_matcher
+from planc_runtime.races.record.jobs import ExpectedCommits
+from planc_runtime.races.study.ledger import Ledger
 
 
 def statement(sender, sql, *, commits=True, time=0.0):
@@ -45,7 +45,7 @@ def held_at(*work):
     ledger = Ledger(Mock(), lambda machine: machine, {"worker"})
     expected = ExpectedCommits(commits=ledger.kinds_of(work[-1:]))
     whole = Mock(statements=statements, writes=[Mock(entry=Mock(late=expected))])
-    whole.end.contents = ["jobs", "pages"]
+    whole.tables = ["jobs", "pages"]
     matches = begun_job_matcher(whole, {"worker"}, ledger)
     return matches and next(each.sql for each in statements if matches(each))
 
@@ -82,7 +82,7 @@ def test_a_stop_aims_at_the_longest_time_between_the_statements_of_a_job(job, ex
     late = ExpectedCommits(commits=ledger.kinds_of([statement("worker", EFFECT)]))
     statements = [statement("web", "insert into jobs values (1)"), *work]
     whole = Mock(statements=statements, writes=[Mock(entry=Mock(late=late))], answered=0.0)
-    whole.end.contents = ["jobs", "pages"]
+    whole.tables = ["jobs", "pages"]
 
     moment = busy_moment(whole, {"worker"}, ledger)
 

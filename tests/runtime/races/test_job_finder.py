@@ -1,6 +1,7 @@
 """The finder of jobs and timers, on a service whose tables follow a virtual clock."""
 
 import asyncio
+from dataclasses import replace
 from datetime import UTC, datetime
 from unittest.mock import AsyncMock, MagicMock, Mock
 
@@ -18,25 +19,24 @@ from tests.support.virtual_service import (
     insert,
     post,
     sent_by,
-    statement,
     update,
 )
 
+from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.plan.statements.overlaps import DeclaredJob
-from planc_runtime.races.changes import (
-    Aspect,
-    Change,
-    Place,
-    facts_of_new_rows,
-    parts_of,
-)
-from planc_runtime.races.expected_commits import ExpectedCommits
-from planc_runtime.races.pair_trials import Pair
-from planc_runtime.races.points import Distance
-from planc_runtime.races.search import Search
-from planc_runtime.races.stages import Write
-from planc_runtime.races.trials import Method, Rank, Round, Trial
-from planc_runtime.races.views import Views
+from planc_runtime.races.evidence.gatherer import Gatherer
+from planc_runtime.races.judge.pairs import _after_delayed_jobs
+from planc_runtime.races.judge.rulings import _has_met_timer
+from planc_runtime.races.judge.views import Views
+from planc_runtime.races.record.calls import CallOutline
+from planc_runtime.races.record.changes import Aspect, Change, Place, facts_of_new_rows, parts_of
+from planc_runtime.races.record.jobs import ExpectedCommits
+from planc_runtime.races.record.needs import Reread
+from planc_runtime.races.record.trials import Method, Rank, Round, Trial
+from planc_runtime.races.search.search import _repetitions_after_timer
+from planc_runtime.races.study.outside_tables import ReadsAtEnd
+from planc_runtime.races.study.serial_runs import Runner
+from support.scripted_trials import case_with, json_reply, judged, run_of, studied
 
 
 def with_job_found(service, job, delay=1.0):
@@ -162,42 +162,45 @@ def test_one_late_request_makes_no_route_periodic(service):
 
     with_job_found(service, count("totals", "sold"))
 
-    assert service.observer.effects.periodic == {METRICS}
+    assert service.observer.relevance.periodic_routes == {METRICS}
 
 
 @pytest.mark.parametrize(("method", "repetitions"), [(Method.HOLD, 1), (Method.NO_HOLD, 40)])
 def test_a_trial_that_an_unknown_timer_has_spoilt_is_repeated(service, method, repetitions):
     service.every(9, insert("events", kind="beat"))
     session = Mock(writes=[with_job_found(service, None)], job_finder=service.job_finder)
-    search = Search(Mock(observer=service.observer, session=session), None, (), None, None)
+    gatherer = Gatherer(Mock(observer=service.observer, session=session), None)
     alarm = MagicMock(places=[EVENTS], trial=Trial(method, Rank(Round.FURTHER)))
-    subject = Mock(pending=[])
 
-    assert asyncio.run(search._repeats_for_timer(subject, [alarm]))
-    assert subject.pending == [Trial(method, Rank(Round.SECOND))] * repetitions
+    assert judged(_has_met_timer([alarm]), lambda need: asyncio.run(gatherer._meet(need, None)))
+    assert _repetitions_after_timer([alarm]) == [Trial(method, Rank(Round.SECOND))] * repetitions
     assert service.observer.relevance.timed >= {EVENTS}
-
-
-def reply(row):
-    return Mock(fields={"status": 200, "json": dict(row)}, succeeded=True, last_step=None)
 
 
 def runner_with_ticking_read(service):
     service.every(3, count("totals", "age"))
     service.observer.relevance.timed.add(Place(Aspect.CELL, "totals", column="age"))
-    read = Mock(trace=[statement("SELECT * from totals")], call=Mock(may_write=False))
-    runner = Mock(observer=service.observer, is_patient=False, session=Mock(reads=[read]))
-    runner.in_order = AsyncMock(return_value=Mock())
-    runner.sender.send = AsyncMock(side_effect=lambda _: reply(service.tables["totals"][0]))
+    read = studied("api.totals", trace=[SqlStatement("web", "", "", "SELECT * from totals", 0.0)])
+    read.call, read.reply = CallOutline(read.call.name, may_write=False), json_reply({"id": 1})
+    runner = Runner(Mock(reads=[read], stage=AsyncMock()), Mock(), service.observer, None)
+    runner.sender.send = AsyncMock(
+        side_effect=lambda _: json_reply({**service.tables["totals"][0]})
+    )
     return runner, read
 
 
 @pytest.mark.parametrize(("sold", "path"), [(0, None), (7, ("sold",))])
-def test_a_read_is_compared_except_for_what_a_timer_changes(service, sold, path):
+def test_a_read_is_compared_except_for_what_a_timer_changes(service, sold, path, monkeypatch):
     runner, read = runner_with_ticking_read(service)
-    view = {read: reply({"id": 1, "age": 9, "sold": sold})}
+    monkeypatch.setattr(Runner, "in_order", AsyncMock())
+    case, gatherer = replace(case_with(), known=runner.known), Gatherer(runner, None)
+    view = {read: json_reply({"id": 1, "age": 9, "sold": sold})}
 
-    found = asyncio.run(Views(runner).discrepancy(view, None, [()]))
+    def meet(need):
+        asyncio.run(gatherer._meet(need, Mock(subject=case.subject)))
+        case.known.now = service.time
+
+    found = judged(Views(case).discrepancy(view, None, [()]), meet)
 
     assert (found and found.path) == path
 
@@ -211,7 +214,7 @@ def test_a_periodic_write_during_a_search_is_not_its_effect(service, sales):
     runner, _ = runner_with_ticking_read(service)
     runner.session.repeat_write = call
 
-    assert asyncio.run(Views(runner).show_effect_of(None, Mock())) == bool(sales)
+    assert asyncio.run(ReadsAtEnd(runner, Mock()).show_effect_of(None)) == bool(sales)
 
 
 @pytest.mark.parametrize("period", [0.004, 0.3, 3])
@@ -225,26 +228,30 @@ def test_a_call_has_an_effect_if_it_changes_the_value_of_a_timer(service, step, 
         await service.sleep(0.01)
 
     runner, _ = runner_with_ticking_read(service)
-    runner.sender.send.side_effect = lambda _: reply({"age": offset + service.time // period})
+    runner.sender.send.side_effect = lambda _: json_reply({"age": offset + service.time // period})
     runner.session.repeat_write = call
     service.time = period - 0.001
 
-    assert asyncio.run(Views(runner).show_effect_of(None, Mock())) == (step and period > 0.01)
+    assert asyncio.run(ReadsAtEnd(runner, Mock()).show_effect_of(None)) == (step and period > 0.01)
 
 
 @pytest.mark.parametrize(("delay", "sold"), [(4, 1), (60, 0)])
 def test_an_update_is_lost_only_if_the_next_poll_does_not_make_it(service, delay, sold):
+    write = studied("shop.order", late=ExpectedCommits(frozenset([SOLD])))
+
     def run_with(number):
-        return Mock(facts={SOLD: number}, change=Mock(tables={"totals"}))
+        return run_of(write, write, change=Change({SOLD: number}))
+
+    def meet(need):
+        if isinstance(need, Reread):
+            return run_with(service.tables["totals"][0]["sold"])
+        asyncio.run(service.sleep(0.3))
+        return service.time < 5
 
     service.after(delay, count("totals", "sold"))
-    runner = Mock(observer=service.observer, outcome=lambda run: run, session=Mock(reads=()))
-    runner.reread = AsyncMock(side_effect=lambda _: run_with(service.tables["totals"][0]["sold"]))
-    write = Write(Mock(trace=(), late=ExpectedCommits(frozenset([SOLD]))))
-    pair = Pair(runner, None, None, [(write, write, None)], Distance.SAME_ROWS, 1)
-    pair._serial = [run_with(1)] * 4
+    run = judged(_after_delayed_jobs(case_with(*[run_with(1)] * 4), run_with(0)), meet)
 
-    assert asyncio.run(pair._after_delayed_jobs(run_with(0))).facts == {SOLD: sold}
+    assert run.change.facts == {SOLD: sold}
 
 
 def test_a_job_that_has_emptied_its_queue_before_the_first_read_is_awaited(service):

@@ -19,22 +19,27 @@ from tests.support.virtual_service import (
     update,
 )
 
-from planc_runtime.races.changes import Change
-from planc_runtime.races.expected_commits import (
-    Effect,
-    ExpectedCommits,
-    missing_changes,
-)
-from planc_runtime.races.pair_trials import Pair
-from planc_runtime.races.points import Distance
-from planc_runtime.races.runs import Runner
-from planc_runtime.races.stages import Write
-from planc_runtime.races.trials import Round
-from planc_runtime.races.worker_start import WorkerStart
+from planc_runtime.races.record.calls import Write
+from planc_runtime.races.record.changes import Change
+from planc_runtime.races.record.jobs import Effect, ExpectedCommits
+from planc_runtime.races.record.trials import Round
+from planc_runtime.races.search.holds import Distance
+from planc_runtime.races.search.pairs import Pair
+from planc_runtime.races.search.series import SearchContext
+from planc_runtime.races.stack.journal import Journal
+from planc_runtime.races.study.expected_commits import missing_changes
+from planc_runtime.races.study.serial_runs import Runner
+from planc_runtime.races.study.worker_start import WorkerStart
 
 
 def runner_of(service):
     return Runner(Mock(ledger=service.ledger), None, service.observer, None)
+
+
+def pair_of(write, workers=()):
+    runner = Mock(session=Mock(reads=()), observer=Mock(journal=Journal()))
+    context = SearchContext(runner, Mock(services=Mock(workers=workers)))
+    return Pair(context, [(write, write, None)], Distance.SAME_ROWS, 1)
 
 
 def reply(status):
@@ -100,9 +105,7 @@ def test_the_holds_of_a_request_do_not_displace_that_of_its_job():
         each.configure_mock(sender="web" if time < 8 else "worker", time=time, is_embedded=False)
     write = Write(Mock(trace=trace, change=Change(), places=[SOLD]))
 
-    pair = Pair(
-        Mock(session=Mock(reads=())), None, None, [(write, write, None)], Distance.SAME_ROWS, 1
-    )
+    pair = pair_of(write)
 
     sure = [each for each in pair.pending if each.rank.round is not Round.FURTHER]
     assert [each.point.statement.sender for each in sure] == ["web"] * 3 + ["worker"]
@@ -202,17 +205,10 @@ def test_the_holds_of_a_queue_do_not_displace_that_of_its_job(called, portless):
             trace=trace,
             change=Change(),
             places=[SOLD, EVENTS],
-            call=Mock(nodes=[Mock(machine=called)]),
+            call=Mock(machines=[called]),
         )
     )
-    pair = Pair(
-        Mock(session=Mock(reads=())),
-        Mock(workers=portless),
-        None,
-        [(write, write, None)],
-        Distance.SAME_ROWS,
-        1,
-    )
+    pair = pair_of(write, portless)
     pair._serial = [Mock(answered=0)]
 
     sure = [each for each in pair._plan([trace]) if each.rank.round is not Round.FURTHER]

@@ -17,7 +17,7 @@ from tests.support.virtual_service import (
     post,
 )
 
-from planc_runtime.races.changes import parts_of
+from planc_runtime.races.record.changes import parts_of
 
 FIRST_SOLD = SOLD._replace(row="id = 1")
 JOBS = [
@@ -52,7 +52,7 @@ def test_a_job_is_awaited_and_compared_unless_a_timer_has_its_cell(service, seed
 
     named = job_finder.unclaimed | job_finder.beside_timer
     is_compared = place and not place.is_within(
-        observer.relevance.timed | observer.effects.periodic
+        observer.relevance.timed | observer.relevance.periodic_routes
     )
     if job is None:
         assert not named

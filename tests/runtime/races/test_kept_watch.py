@@ -6,9 +6,9 @@ from unittest.mock import Mock
 import pytest
 from tests.support.virtual_service import SOLD, Service, count, insert, sent_by
 
-from planc_runtime.races.changes import parts_of
-from planc_runtime.races.kept_watch import KeptWatch, Watched
-from planc_runtime.races.periodic_writes import LONGEST_PERIOD
+from planc_runtime.races.judge.case import LONGEST_PERIOD
+from planc_runtime.races.record.changes import parts_of
+from planc_runtime.races.study.kept_watch import KeptWatch, Watched
 
 HEARTBEAT, LOG = count("scheduler", "runs"), insert("events", token="s3cret")
 JOB = count("totals", "sold")

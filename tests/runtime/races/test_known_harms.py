@@ -1,7 +1,6 @@
 """An `xfail` line of `explore together` accepts one kind of harm."""
 
 import re
-from collections import Counter
 from dataclasses import replace
 from math import inf
 from types import SimpleNamespace
@@ -11,25 +10,22 @@ import pytest
 
 from planc_runtime.databases.contents import TableRows
 from planc_runtime.plan.statements.overlaps import CallRule
-from planc_runtime.races import finding_text
-from planc_runtime.races.accounting import Gap
-from planc_runtime.races.answers import in_order, leaves_of
-from planc_runtime.races.changes import Aspect, Place, change_between
-from planc_runtime.races.conclusion import Conclusion
-from planc_runtime.races.finding_text import headline, question
-from planc_runtime.races.job_finder import JobFinder
-from planc_runtime.races.trials import (
-    Advisory,
-    Alarm,
-    Method,
-    Tally,
-    Trial,
-    findings_among,
-)
-from planc_runtime.races.views import Discrepancy
+from planc_runtime.races.explain import finding_text
+from planc_runtime.races.explain.finding_text import headline, question
+from planc_runtime.races.judge.accounting import Gap
+from planc_runtime.races.judge.alarms import Advisory, Alarm, findings_among
+from planc_runtime.races.judge.conclusion import Conclusion, JudgedStack
+from planc_runtime.races.judge.discrepancies import Discrepancy
+from planc_runtime.races.judge.stack_judge import StackJudge
+from planc_runtime.races.record.answers import in_order, leaves_of
+from planc_runtime.races.record.calls import CallOutline
+from planc_runtime.races.record.changes import Aspect, Place
+from planc_runtime.races.record.entries import BlockFacts, StackHeading
+from planc_runtime.races.record.trials import Method, Trial
+from planc_runtime.races.stack.table_comparison import change_between
 from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
 
-VOTE = SimpleNamespace(call=SimpleNamespace(name="api.vote"), statements=[])
+VOTE = SimpleNamespace(call=CallOutline("api.vote"), statements=[])
 TWICE, LOST = (
     Alarm(harm, VOTE, Trial(Method.HOLD, (0, 0)), None, [Place(Aspect.ADDED, "votes")], {})
     for harm in (Harm.DUPLICATE, Harm.LOST_UPDATE)
@@ -105,22 +101,15 @@ def test_a_line_allows_no_other_weakness(other):
     assert not other.is_accepted_with(allowed, [CallRule(allowed.kind, "api.vote", "votes")])
 
 
-def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):
-    monkeypatch.setattr(Conclusion, "_replay", lambda *_: "")
+def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind():
     line = SimpleNamespace(harm=Harm.DUPLICATE, call="api.vote", table="votes")
-    search = SimpleNamespace(
-        alarms=[TWICE],
-        tally=Tally(done=Counter([Method.HOLD]), unconfirmed=[TWICE, LOST]),
-        runner=SimpleNamespace(
-            session=SimpleNamespace(writes=[VOTE], entries={}, job_finder=JobFinder(None))
-        ),
-    )
+    judge = StackJudge()
+    judge.results.report(TWICE)
+    judge.results.tally.unconfirmed = [TWICE, LOST]
 
-    block, workers = SimpleNamespace(known=[line], incidents=()), SimpleNamespace(late=())
-    [(alarm, doubt)] = Conclusion(None, None, block, search, workers, None)._differences()
+    conclusion = Conclusion(BlockFacts(None, known=[line]), [JudgedStack(StackHeading(1), judge)])
 
-    assert alarm is LOST
-    assert "lost-update by api.vote" in doubt
+    assert [each.kind for each in conclusion.unconfirmed] == [Harm.LOST_UPDATE]
 
 
 def test_a_response_that_was_wrong_once_is_named():

@@ -6,9 +6,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from planc_runtime.races.changes import Aspect, Change, Place
-from planc_runtime.races.limits import _before_other_rows
-from planc_runtime.races.stages import Start
+from planc_runtime.races.record.calls import Start
+from planc_runtime.races.record.changes import Aspect, Change, Place
+from planc_runtime.races.search.limits import _before_other_rows
 
 
 class Bookings:

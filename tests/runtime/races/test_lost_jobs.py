@@ -1,23 +1,22 @@
 """A job that leaves its row as the request has stored it is a lost update."""
 
-from collections import Counter
-from unittest.mock import Mock
+from dataclasses import replace
 
 import pytest
 
-from planc_runtime.races.changes import Aspect, Change, Place, facts_of_new_rows
-from planc_runtime.races.expected_commits import ExpectedCommits
-from planc_runtime.races.oracle import RunOutcome
-from planc_runtime.races.pair_judgement import PairJudge
-from planc_runtime.races.stages import StudiedCall, Write
+from planc_runtime.races.judge.serial_comparison import SerialComparison
+from planc_runtime.races.record.calls import Write
+from planc_runtime.races.record.changes import Aspect, Change, Place, facts_of_new_rows
+from planc_runtime.races.record.jobs import ExpectedCommits
 from planc_vocabulary.overlaps import Harm
+from support.scripted_trials import case_with, json_reply, run_of, studied
 
 
 def run_with(states, acknowledged=(True, True)):
     rows = [{"state": state} for state in states.split()]
     change = Change(dict(facts_of_new_rows("tasks", rows)), added={"tasks": rows})
-    outcome = RunOutcome(change.facts, acknowledged, change, change.facts, Counter())
-    return Mock(change=change, outcome=outcome, writes=(), replies=())
+    replies = [json_reply(status=200 if each else 409) for each in acknowledged]
+    return run_of(change=change, replies=replies)
 
 
 @pytest.mark.parametrize(
@@ -33,16 +32,10 @@ def run_with(states, acknowledged=(True, True)):
 )
 def test_only_an_acknowledged_row_that_no_job_has_touched_is_lost(alone, in_series, trial, harm):
     late = ExpectedCommits(frozenset([Place(Aspect.CELL, "tasks", "id = 1", "state")]))
-    write = Write(
-        StudiedCall(0, None, Mock(), None, 0, 0, at_response=run_with("new").change, late=late)
-    )
-    runner = Mock(outcome=lambda run: run.outcome)
-    runner.observer.relevance.bookkeeping.notes_in.return_value = ()
-    runner.observer.relevance.bookkeeping.histories = ()
-    runner.observer.relevance.renewals.return_value = frozenset()
-    serial = [run_with(states) for states in (alone, alone, in_series, in_series)]
-    trial.writes = (write, write)
+    write = Write(studied("api.add", at_response=run_with("new").change, late=late))
+    runs = (trial, *map(run_with, (alone, alone, in_series, in_series)))
+    trial, *serial = (replace(each, writes=(write, write)) for each in runs)
 
-    difference = PairJudge(runner, None, None, [serial], None)._difference(trial)
+    difference = SerialComparison(case_with(*serial))._difference(trial)
 
     assert (difference.harm is Harm.LOST_UPDATE) == (harm is Harm.LOST_UPDATE)

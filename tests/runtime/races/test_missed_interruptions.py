@@ -1,36 +1,27 @@
 """A trial that never got to its statement leaves a write untested, unless a timer sent that."""
 
-import asyncio
-from collections import Counter
-from types import SimpleNamespace as Stub
-
 import pytest
 
-from planc_runtime.races.interruption_trials import Interruptions
-from planc_runtime.races.ledger import Kind
-from planc_runtime.races.trials import Method, Rank, Round, Tally, Trial, Void
+from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.races.judge.interruptions import InterruptedWrite
+from planc_runtime.races.record.attempts import Attempt, Miss
+from planc_runtime.races.record.facts import SessionState
+from planc_runtime.races.record.jobs import Kind
+from planc_runtime.races.record.points import points_of
+from planc_runtime.races.record.trials import Method, Rank, Round, Trial, Void
+from support.scripted_trials import case_with, judged, run_of, studied
 
 TIMER = "update inbox set ticks = ticks + ?"
 
 
-class Unreached(Interruptions):
-    def __init__(self) -> None:
-        ledger = Stub(kinds_of=lambda statements: Counter(Kind("web", e.sql) for e in statements))
-        finder = Stub(periodic_writes=Stub(idle={Kind("web", TIMER)}))
-        self._runner = Stub(session=Stub(ledger=ledger, job_finder=finder))
-        self._entry, self._tally = "pay", Tally()
-        self._remainders = []
-
-    async def _interrupt(self, trial: Trial):
-        raise Void
-
-
 @pytest.mark.parametrize(("sql", "is_missed"), [(TIMER, False), ("insert into orders", True)])
-def test_only_a_statement_of_the_write_can_be_missed(sql: str, is_missed: bool) -> None:
-    subject = Unreached()
-    point = Stub(statement=Stub(sql=sql, changes=True))
+def test_only_a_statement_of_the_write_can_be_missed(sql, is_missed):
+    case = case_with(whole := run_of(studied("shop.pay")))
+    case.known.add(SessionState(clusters={"web": "web"}, idle=frozenset([Kind("web", TIMER)])))
+    [point] = points_of([SqlStatement("web", "1", "UPDATE inbox", sql, 0.0, changes=True)])
+    trial = Trial(Method.LOST_ANSWER, Rank(Round.SECOND), point)
 
     with pytest.raises(Void):
-        asyncio.run(subject.attempt(Trial(Method.LOST_ANSWER, Rank(Round.SECOND), point)))
+        judged(InterruptedWrite(case).judge(trial), lambda _: Attempt(whole, Miss.VOID))
 
-    assert bool(subject._tally.missed_interruptions) is is_missed
+    assert bool(case.results.tally.missed_interruptions) is is_missed

@@ -16,7 +16,7 @@ from tests.support.virtual_service import (
     update,
 )
 
-from planc_runtime.races.missed_jobs import MissedJobs
+from planc_runtime.races.study.missed_jobs import MissedJobs
 
 PACK = update("orders", 0, item="packed")
 JOBS = [

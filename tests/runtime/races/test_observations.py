@@ -1,6 +1,7 @@
 """What `explore together` takes from reads, mocks and repeated trials, without a real service."""
 
 import asyncio
+from collections import Counter
 from types import SimpleNamespace
 from unittest.mock import AsyncMock, MagicMock, Mock
 
@@ -12,24 +13,34 @@ from planc_runtime.plan.declarations.requests import Query
 from planc_runtime.plan.expressions.compound_expr import Text
 from planc_runtime.plan.expressions.expr import var
 from planc_runtime.races import exploration
-from planc_runtime.races.changes import Aspect, Place
-from planc_runtime.races.expected_commits import ExpectedCommits
-from planc_runtime.races.further_stacks import FirstStack
-from planc_runtime.races.mock_effects import MockEffects
-from planc_runtime.races.pair_trials import Pair
-from planc_runtime.races.points import Distance, points_of
-from planc_runtime.races.search import Search
-from planc_runtime.races.sender import Call
-from planc_runtime.races.session import RestoreFailed
-from planc_runtime.races.stages import Write
-from planc_runtime.races.trials import (
+from planc_runtime.races.act.overlaps import HeldWrite
+from planc_runtime.races.act.routine import Calls
+from planc_runtime.races.exploration import Exploration
+from planc_runtime.races.judge.discrepancies import discrepancy_among
+from planc_runtime.races.judge.rulings import Ruling
+from planc_runtime.races.record.calls import Write
+from planc_runtime.races.record.changes import Aspect, Place
+from planc_runtime.races.record.entries import BlockFacts, InvariantTally
+from planc_runtime.races.record.jobs import ExpectedCommits
+from planc_runtime.races.record.points import points_of
+from planc_runtime.races.record.trials import (
+    Ending,
     Method,
     Rank,
     Round,
-    Tally,
+    Subject,
+    SubjectKind,
     Trial,
 )
-from planc_runtime.races.views import discrepancy_among
+from planc_runtime.races.search.further_stacks import FirstStack
+from planc_runtime.races.search.pairs import Pair
+from planc_runtime.races.search.search import Search
+from planc_runtime.races.search.series import SearchContext
+from planc_runtime.races.stack.journal import Journal
+from planc_runtime.races.stack.mock_effects import MockEffects
+from planc_runtime.races.stack.sender import Call
+from planc_runtime.races.study.session import RestoreFailed
+from support.scripted_trials import studied
 
 TRIAL = Trial(Method.HOLD, Rank(Round.FURTHER))
 
@@ -56,9 +67,9 @@ def test_a_missing_record_is_compared_but_no_other_refusal(in_series, now, tells
     ],
 )
 def test_only_a_single_select_is_no_write(text, may_write):
-    client = Mock(operations={"ask": Mock(action=Query((text,)))})
+    client = Mock(operations={"ask": Mock(action=Query((text,)))}, operations_within=lambda _: ())
 
-    assert Call(client, "ask", (), (), "").may_write == may_write
+    assert Call(client, "ask", (), (), "").outline(hash).may_write == may_write
 
 
 def post(server, path, status=200):
@@ -70,12 +81,12 @@ def post(server, path, status=200):
 def test_refused_and_periodic_requests_are_no_effects():
     server = Mock(MockServer, requests=[], route_of=lambda request: request["path"])
     server.has_refused = lambda request: request["status"] >= 400
-    effects = MockEffects([server])
+    effects = MockEffects([server], periodic := set())
     post(server, "/charges", 503)
     post(server, "/charges")
     post(server, "/metrics")
 
-    effects.periodic.update(place for place in effects.count() if place.column == "/metrics")
+    periodic.update(place for place in effects.count() if place.column == "/metrics")
 
     assert {place.column: count for place, count in effects.count().items()} == {"/charges": 1}
 
@@ -90,12 +101,12 @@ def test_a_hold_after_a_change_outlasts_the_worker(monkeypatch, late_tables, has
         AsyncMock(),
         [],
     )
-    watch = Mock(hold=AsyncMock(return_value=hold), statements=[Mock(changes=has_written)])
-    runner = MagicMock(observer=MagicMock(watch=watch, statements=[], now=lambda: 0.0))
+    hold.reached.return_value = Mock(time=0.5)
+    watch, statements = Mock(hold=AsyncMock(return_value=hold)), [Mock(changes=has_written)]
+    runner = MagicMock(observer=MagicMock(watch=watch, statements=statements, now=lambda: 0.0))
     write = Write(Mock(trace=(), statements=(), late=late))
-    pair = Pair(runner, None, Tally(), [(write, write, None)], Distance.SAME_ROWS, 1)
-    pair._serial = [SimpleNamespace(began=0.0, answered=1.0)] * 2
-    trial = TRIAL._replace(point=Mock(statement=Mock(time=0.5)))
+    trial = TRIAL._replace(point=Mock())
+    overlap = HeldWrite(trial, [SimpleNamespace(duration=1.0)] * 2, None)
 
     async def send(stage, write, lane):
         if lane == trial.first:
@@ -108,49 +119,68 @@ def test_a_hold_after_a_change_outlasts_the_worker(monkeypatch, late_tables, has
     runner.send = send
     monkeypatch.setattr(asyncio, "sleep", pause)
 
-    asyncio.run(pair._hold(None, trial, {}, []))
+    asyncio.run(overlap.apply(Calls(runner, None, [write, write])))
 
     assert (sum(pauses) > late.seconds) == waits
 
 
-def new_search():
-    runner = MagicMock(observer=Mock(now=lambda: 0.0))
-    runner.session.first_run.finds_further_periodic_writes = AsyncMock(return_value=False)
-    return Search(
-        runner,
-        None,
-        (),
-        Mock(rules=(), known=(), incidents=()),
-        Mock(),
+def test_a_request_belongs_to_the_node_that_has_sent_it():
+    server = Mock(MockServer, requests=[], route_of=lambda request: request["path"])
+    effects = MockEffects([server], is_worker_at=lambda address: address == "10.0.0.3")
+    route, request = (
+        Place(Aspect.SENT, server.name, column="/mails"),
+        {"method": "POST", "path": "/mails"},
     )
+
+    async def is_held(address):
+        with effects.holding(route) as hold:
+            answer = asyncio.create_task(server.before_answer(request, address))
+            reached = asyncio.create_task(hold.reached.wait())
+            await asyncio.wait([answer, reached], return_when=asyncio.FIRST_COMPLETED)
+            return hold.reached.is_set()
+
+    assert [asyncio.run(is_held(each)) for each in ("10.0.0.2", "10.0.0.3")] == [True, False]
+    assert effects.of_workers == {route: 1}
 
 
 def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypatch):
-    entries = [Mock(**{"call.name": "api.vote"})]
-    first, second = (Mock(Pair, entries=entries, pending=[TRIAL] * 30) for _ in range(2))
-    first.attempt.side_effect = [[], [], RestoreFailed]
-    second.attempt.return_value = []
-    subjects = AsyncMock(with_incidents=lambda *_: [])
+    subject = Subject(0, SubjectKind.PAIR, (studied("api.vote"),))
+    first, second = (
+        Mock(Pair, entries=subject.entries, subject=subject, pending=[TRIAL] * 30) for _ in range(2)
+    )
+    subjects, rulings = AsyncMock(with_incidents=lambda *_: []), Counter()
     subjects.repeatable_writes.return_value = {}
     subjects.without_incidents.side_effect = [[first], [second]]
-    monkeypatch.setattr("planc_runtime.races.search.Subjects", lambda *_: subjects)
+    monkeypatch.setattr("planc_runtime.races.search.search.Subjects", lambda *_: subjects)
 
-    asyncio.run(FirstStack(new_search(), Mock(), None).run())
+    async def ruling_on(series, _):
+        rulings[series] += 1
+        if rulings[first] == 3 and series is first:
+            raise RestoreFailed
+        return Ruling(Ending.NO_DIFFERENCE)
 
-    assert second.attempt.call_count == 24
+    runner = MagicMock(observer=Mock(now=float, journal=Journal()))
+    search = Search(SearchContext(runner, Mock()), Mock(ruling_on=ruling_on), BlockFacts(None))
+
+    asyncio.run(FirstStack(search, None, 1, Mock()).run())
+
+    assert rulings[second] == 24
 
 
 def test_an_interrupt_keeps_the_findings_so_far(monkeypatch):
-    monkeypatch.setattr(exploration, "Conclusion", conclusion := Mock())
+    monkeypatch.setattr(exploration, "BlockResults", results := Mock())
+    monkeypatch.setattr(exploration, "block_facts", lambda *_: BlockFacts(None))
     monkeypatch.setattr(exploration, "EarlierWatches", Mock())
-    search = new_search()
-    search.services = Mock(workers=set())
-    search.runner.session.run = AsyncMock(side_effect=asyncio.CancelledError)
+    runner = MagicMock(observer=Mock(now=float, journal=Journal()))
+    runner.session.run = AsyncMock(side_effect=asyncio.CancelledError)
+    runner.invariants.tally = InvariantTally()
+    context = SearchContext(runner, Mock(services=Mock(workers=set())))
+    block = Mock(steps=(), seconds=None)
 
     with pytest.raises(asyncio.CancelledError):
-        asyncio.run(exploration.explore(Mock(options=Options()), MagicMock(), search.block, search))
+        asyncio.run(Exploration(Mock(options=Options()), MagicMock(), block, context).run())
 
-    conclusion().record_findings.assert_called_once()
+    results().record.assert_called_once()
 
 
 @pytest.mark.parametrize(("polls_in_first_run", "polls_in_trial"), [(0, 1), (2, 0)])

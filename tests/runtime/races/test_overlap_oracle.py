@@ -12,9 +12,7 @@ from functools import partial
 import pytest
 
 from planc_runtime.databases.contents import TableRows
-from planc_runtime.races.bookkeeping import Sighting
-from planc_runtime.races.changes import Aspect, Place, change_between
-from planc_runtime.races.oracle import (
+from planc_runtime.races.judge.oracle import (
     RunOutcome,
     Serial,
     judge_effects,
@@ -22,7 +20,10 @@ from planc_runtime.races.oracle import (
     judge_overlap,
     judge_retry,
 )
-from planc_runtime.races.relevance import Relevance
+from planc_runtime.races.judge.relevance import Relevance
+from planc_runtime.races.record.changes import Aspect, Place
+from planc_runtime.races.record.facts import Sighting
+from planc_runtime.races.stack.table_comparison import change_between
 from planc_vocabulary.overlaps import Harm
 
 START = {

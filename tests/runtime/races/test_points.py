@@ -6,13 +6,9 @@ from types import SimpleNamespace
 import pytest
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.races.changes import Aspect, Change, Place
-from planc_runtime.races.points import (
-    commits_of_records,
-    holds,
-    points_of,
-    reads_before_change,
-)
+from planc_runtime.races.record.changes import Aspect, Change, Place
+from planc_runtime.races.record.points import commits_of_records, points_of
+from planc_runtime.races.search.holds import holds, reads_before_change
 
 
 def write_with(*texts, adds_to=()):

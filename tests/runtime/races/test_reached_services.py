@@ -8,9 +8,9 @@ import pytest
 from tests.support.virtual_service import statement
 
 from planc_runtime.interfaces.client_hosts import Packet
-from planc_runtime.races import reached_services
-from planc_runtime.races.ledger import Kind
-from planc_runtime.races.trials import Method, Rank, Round, Trial
+from planc_runtime.races.record.jobs import Kind
+from planc_runtime.races.record.trials import Method, Rank, Round, Trial
+from planc_runtime.races.search import reached_services
 
 NAMES = ("web", "db", "cache", "worker")
 
@@ -27,7 +27,7 @@ def used(links, poll=None, job_of=(), nodes=None):
             packets[nodes[sender]].append(Packet(0, True, peer, (1, 2), False, False, False, b"."))
     statements = [statement("UPDATE prices set cents = 1", sender="web")]
     statements += [statement(poll, sender="worker")] if poll else []
-    write = Mock(**{"call.nodes": [nodes["web"]]})
+    write = Mock(**{"call.clusters": ["web"]})
     write.late.commits = Counter(Kind(each, "") for each in job_of)
     run = Mock(writes=[Mock(entry=write)], statements=statements, change=Mock(tables={"prices"}))
     return reached_services.clusters_used_in(run, packets, ["db"]) - {"web", "db"}
@@ -68,7 +68,7 @@ def test_only_an_observation_makes_an_incident_needless(first, second, needless,
         for each in (Round.INCIDENTS, Round.RESTARTS)
         for name in ("db", "cache")
     ]
-    write = Mock(**{"call.nodes": [node("web")], "late.commits": ()})
+    write = Mock(**{"call.clusters": ["web"], "late.commits": ()})
     subjects = [Mock(entries=[write], pending=trials) for _ in range(2)]
     incidents = Mock(nodes_of=lambda name: [node(name)], **{"services.sql_servers": ["db"]})
 

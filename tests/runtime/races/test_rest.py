@@ -9,10 +9,10 @@ import pytest
 from tests.support.virtual_service import VISIBILITIES, count, insert, sent_by, update
 
 from planc_runtime.databases.contents import TableRows
-from planc_runtime.races.changes import change_between
-from planc_runtime.races.relevance import Relevance
-from planc_runtime.races.rest import Rest
-from planc_runtime.races.stages import StudiedCall
+from planc_runtime.races.judge.relevance import Relevance
+from planc_runtime.races.record.calls import StudiedCall
+from planc_runtime.races.stack.table_comparison import change_between
+from planc_runtime.races.study.rest import Rest
 from planc_vocabulary.overlaps import JOB_WINDOW
 
 

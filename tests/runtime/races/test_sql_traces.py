@@ -6,7 +6,7 @@ from planc_runtime.backend_support.io_steps.sql_labels import labels
 from planc_runtime.clients.sql.rollback_analysis import analyze_query
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.interfaces.sql_tokens import tokens
-from planc_runtime.races.sql_traces import mentions, without_literals
+from planc_runtime.races.record.sql_traces import mentions, without_literals
 from planc_vocabulary.sql_errors import Dialect
 
 NO_CODE = {

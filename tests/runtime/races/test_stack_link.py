@@ -1,43 +1,41 @@
-"""The link between two stacks while the first one watches, and when it sends the other away."""
+"""The link between two stacks: the secrets that it carries, and its end during a trial."""
 
 import asyncio
 import socket
-from unittest.mock import Mock
 
 import pytest
 
-from planc_runtime.races.division import StackLost
-from planc_runtime.races.stack_link import StackLink
-from planc_runtime.races.stages import StudiedCall
+from planc_runtime.races.search import stack_link
+from planc_runtime.races.search.division import StackLost
+from planc_runtime.races.search.stack_link import StackLink
+from planc_runtime.results.known_secrets import KnownSecrets
 
 
 async def linked():
     first, further = [
-        StackLink(*await asyncio.open_connection(sock=each), {}, (), asyncio.Event())
-        for each in socket.socketpair()
+        StackLink(*await asyncio.open_connection(sock=each)) for each in socket.socketpair()
     ]
     return first, further
 
 
-def new_entry():
-    return StudiedCall(0, None, Mock(), None, 0, 0)
+def test_the_first_stack_learns_the_secrets_of_a_further_one(monkeypatch):
+    of_further, of_first = KnownSecrets(), KnownSecrets()
+    for each in (of_further, of_first):
+        each.begin_scenario(())
+    of_further.add_issued(["made-up-token-17"])
 
-
-def test_only_a_message_that_names_a_call_waits_for_the_end_of_the_watch():
     async def run():
         first, further = await linked()
-        for message in ("no alarm", new_entry()):
-            await further.send(message)
-        assert await first.receive() == "no alarm"
-        alarm = asyncio.create_task(first.receive())
-        await asyncio.sleep(0)
-        first.entries[0] = new_entry()
-        first.prepared.set()
-        assert await alarm is first.entries[0]
+        monkeypatch.setattr(stack_link, "SECRETS", of_further)
+        await further.send("a record")
+        monkeypatch.setattr(stack_link, "SECRETS", of_first)
+        assert await first.receive() == "a record"
         for each in (first, further):
             each.writer.close()
 
     asyncio.run(run())
+
+    assert "made-up" not in of_first.redactor().text("it has made-up-token-17")
 
 
 def test_a_trial_ends_with_the_link():

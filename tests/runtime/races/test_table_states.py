@@ -7,8 +7,8 @@ import pytest
 from tests.support.virtual_service import TLS, count, insert
 
 from planc_runtime.databases.contents import DatabaseError
-from planc_runtime.races.observer import LATE_WAIT
-from planc_runtime.races.table_states import TableStates
+from planc_runtime.races.record.jobs import LATE_WAIT
+from planc_runtime.races.study.table_states import TableStates
 
 ORDER, EVENT = ["orders", "ADDED", ""], ["events", "ADDED", ""]
 

@@ -2,12 +2,12 @@
 
 from unittest.mock import Mock
 
-from planc_runtime.races.search import Search
-from planc_runtime.races.trials import Method, Rank, Round, Trial
+from planc_runtime.races.record.trials import Method, Rank, Round, Trial
+from planc_runtime.races.search.search import Search
 
 
 def test_a_pair_with_a_writing_get_waits_only_in_the_further_round():
-    search = Search(Mock(), Mock(), (), Mock(), Mock())
+    search = Search(Mock(), Mock(), Mock())
     post, get = Mock(is_writing_get=False), Mock(is_writing_get=True)
 
     def priority(entries, round, turn):

@@ -1,56 +1,56 @@
 """A trial that has missed its aim reports its harm, and is never listed as "no difference"."""
 
-import asyncio
-from unittest.mock import AsyncMock, MagicMock, Mock
+from unittest.mock import Mock
 
 import pytest
 
-from planc_runtime.races import trial_list
-from planc_runtime.races.search import Search
-from planc_runtime.races.trials import (
-    Advisory,
-    Alarm,
-    Excuse,
-    Method,
-    Needless,
-    Rank,
-    Round,
-    Trial,
-    Void,
-    unless_missed,
-)
+from planc_runtime.races.explain.trial_list import row_of
+from planc_runtime.races.judge.alarms import Advisory, Alarm, Excuse, unless_missed
+from planc_runtime.races.judge.rulings import _JUDGES, rule_on
+from planc_runtime.races.record.attempts import Miss
+from planc_runtime.races.record.needs import Confirm, FurtherTimers
+from planc_runtime.races.record.trials import Needless, SubjectKind, Void
 from planc_vocabulary.overlaps import Harm
+from support.scripted_trials import TRIAL, case_with, judged, run_of, studied
 
-TRIAL = Trial(Method.LOST_ANSWER, Rank(Round.SECOND))
-PAY = Mock(**{"call.name": "shop.pay"})
+PAY = studied("shop.pay")
 TWICE, REMAINDER, EXCUSED = (
-    Alarm(kind, PAY, TRIAL, Mock(writes=[Mock(entry=PAY)]), (), {})
+    Alarm(kind, PAY, TRIAL, run_of(PAY), (), {})
     for kind in (Harm.DOUBLE_WRITE, Advisory.REMAINDER, Excuse.BOOKKEEPING)
 )
 
 
 def test_a_harm_counts_although_its_fault_was_needless():
-    assert unless_missed([REMAINDER, TWICE], Needless()) == [TWICE]
+    assert unless_missed([REMAINDER, TWICE], Miss.NEEDLESS) == [TWICE]
     with pytest.raises(Needless):
-        unless_missed([REMAINDER], Needless())
+        unless_missed([REMAINDER], Miss.NEEDLESS)
 
 
 @pytest.mark.parametrize(
     ("attempts", "meets_timer", "result"),
     [
-        ([[]], False, trial_list.NO_DIFFERENCE),
-        ([[EXCUSED]], False, trial_list.EXCUSED),
+        ([[]], False, "no difference"),
+        ([[EXCUSED]], False, "excused"),
         ([[TWICE], [TWICE]], False, "double-write"),
-        ([[TWICE], Void, Void, Void], False, trial_list.UNCONFIRMED),
-        ([[TWICE]], True, trial_list.REPEATED),
-        ([Needless], False, trial_list.NOT_NEEDED),
+        ([[TWICE], [], [], []], False, "advisory"),
+        ([[TWICE], Void, Void, Void], False, "went wrong, and could not be repeated"),
+        ([[TWICE]], True, "repeated"),
+        ([Needless], False, "not needed"),
+        ([Void], False, "tested nothing"),
     ],
 )
 def test_the_list_says_how_each_trial_has_ended(attempts, meets_timer, result, monkeypatch):
-    monkeypatch.setattr(Search, "_repeats_for_timer", AsyncMock(return_value=meets_timer))
-    search = Search(MagicMock(**{"observer.now": float}), Mock(), (), Mock(rules=()), Mock())
-    subject = AsyncMock(entries=[PAY], pending=[TRIAL], **{"attempt.side_effect": attempts})
+    case, outcomes = case_with(run_of(PAY)), Mock(side_effect=attempts)
 
-    asyncio.run(search.try_rounds([subject], [Round.SECOND]))
+    def attempt(*_):
+        yield from ()
+        return outcomes()
 
-    assert [each.result for each in search.tally.listed] == [result]
+    def meet(need):
+        return meets_timer if isinstance(need, FurtherTimers) else isinstance(need, Confirm)
+
+    monkeypatch.setitem(_JUDGES, SubjectKind.PAIR, attempt)
+
+    judged(rule_on(case, TRIAL), meet)
+
+    assert [row_of(each)["result"] for each in case.results.tally.listed] == [result]

@@ -93,8 +93,8 @@ class MockServer:
         self._origin = 0.0
         """The time from which the `at` of those requests counts."""
         self.used_replies: set[MockReply] = set()
-        self.before_answer: Callable[[Mapping[str, Any]], Awaitable[None]] | None = None
-        """It is awaited after each request has been recorded, so that it can delay the answer."""
+        self.before_answer: Callable[[Mapping[str, Any], str], Awaitable[None]] | None = None
+        """It gets each recorded request and its sender's address, and can delay the answer."""
         self._refused: dict[int, Mapping[str, Any]] = {}
         self._unanswered: dict[int, dict[str, Any]] = {}
         """A copy of each request that may still get its answer, by the `id` of the request."""
@@ -269,7 +269,8 @@ class MockServer:
         if connection.body_problem:
             self._remark(f"has not decoded a request: {connection.body_problem}")
         if self.before_answer is not None:
-            await self.before_answer(request)
+            peer = writer.get_extra_info("peername") or ("",)
+            await self.before_answer(request, peer[0])
         try:
             response = await self._answer(request)
             await self._process.wait_while_paused()

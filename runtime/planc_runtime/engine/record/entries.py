@@ -108,6 +108,18 @@ class Stated:
 
 
 @dataclass(frozen=True, slots=True)
+class Derived:
+    """The next claims are the results of an `explore together`.
+
+    The file of the record omits them, because they follow from the next block in trials.jsonl.
+    """
+
+    first: int
+    end: int
+    at: float
+
+
+@dataclass(frozen=True, slots=True)
 class Examined:
     """The judge has examined a claim on everything that precedes this entry."""
 
@@ -368,6 +380,7 @@ Entry = (
     Fact
     | Stated
     | Sighted
+    | Derived
     | Examined
     | Gathered
     | HostDelays

@@ -15,7 +15,7 @@ from pydantic import BaseModel, TypeAdapter
 
 from planc_runtime.engine.record import facts
 from planc_runtime.engine.record.claims import Look
-from planc_runtime.engine.record.entries import Entry
+from planc_runtime.engine.record.entries import Derived, Entry, Stated
 from planc_runtime.engine.record.facts import Fact
 from planc_runtime.engine.record.run_record import RunRecord
 from planc_runtime.history import session_links
@@ -23,11 +23,16 @@ from planc_runtime.history.jsonl import SURROGATE_ERRORS, encode, of_row, plain_
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.exact_json import json_text, parse_json
-from planc_runtime.results.redaction import RECORD
+from planc_runtime.results.redaction import RECORD, TRIALS
 from planc_vocabulary.format_versions import RUN_RECORD, require_known
 
 HISTORY = "history.jsonl"
-COUNTED = {"lines": RECORD, "operations": HISTORY, "links": session_links.FILE_NAME}
+COUNTED = {
+    "lines": RECORD,
+    "operations": HISTORY,
+    "links": session_links.FILE_NAME,
+    "trials": TRIALS,
+}
 """The keys under which the first line of a record states the number of lines in each file."""
 _OPERATION = "row-of-history"
 _ACCOUNTS: dict[type, set[str]] = {
@@ -40,8 +45,10 @@ _ACCOUNTS: dict[type, set[str]] = {
 def write_record(record: RunRecord, folder: Path) -> None:
     """The history must have been written. Raises OSError."""
     lengths = {key: count_lines(folder / name) for key, name in COUNTED.items()}
-    header = {"version": RUN_RECORD, **lengths, "lines": 1 + len(record.entries)}
-    rows = ({"type": _name_of(type(each)), **_plain(each)} for each in record.entries)
+    derived = {number for each in record.all(Derived) for number in range(each.first, each.end)}
+    entries = [e for e in record.entries if not (isinstance(e, Stated) and e.number in derived)]
+    header = {"version": RUN_RECORD, **lengths, "lines": 1 + len(entries)}
+    rows = ({"type": _name_of(type(each)), **_plain(each)} for each in entries)
     with (folder / RECORD).open("w", encoding="utf-8", errors=SURROGATE_ERRORS) as file:
         for row in chain([header], rows):
             file.write(

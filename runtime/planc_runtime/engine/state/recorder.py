@@ -18,7 +18,7 @@ from planc_runtime.engine.judge.dispatch import judge_observed
 from planc_runtime.engine.judge.findings import Finding
 from planc_runtime.engine.judge.run_results import RunResults
 from planc_runtime.engine.record.claims import Claim, Heading, Observed, Seen, Strength
-from planc_runtime.engine.record.entries import Doubted, SeenAgain, Stated
+from planc_runtime.engine.record.entries import Derived, Doubted, SeenAgain, Stated
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.state.notifier import Notifier
@@ -310,10 +310,25 @@ class Recorder:
         is_block: bool = False,
     ) -> int:
         """Add a claim to the record, and return its number. `text` replaces a missing line."""
+        heading = self.heading_of(location, text, is_block=is_block)
+        return self._state(heading, claim, concern)
+
+    def heading_of(
+        self, location: SourceLocation | None, text: str, *, is_block: bool = False
+    ) -> Heading:
         line = self.config.line(location)
         quoted = _MARK.sub("", line.text) if isinstance(location, MarkedLocation) else line.text
         quoted = quoted.removesuffix("{").rstrip() if is_block else quoted
-        return self._state(str(line), quoted or text, claim, concern, location)
+        return self._heading(str(line), quoted or text, location)
+
+    def _heading(self, line: str, text: str, marked: SourceLocation | None) -> Heading:
+        part = self.part.title if self.part else None
+        return Heading(line, text, known_bug=self.known_bug_at(marked), part=part)
+
+    def begin_derived(self, count: int) -> None:
+        """Note that the next claims follow from the trials that have just been stored."""
+        first = self.run_results.next_number
+        self.run_results.append(Derived(first, first + count, self._events.now()))
 
     def record_at_once(
         self,
@@ -354,7 +369,7 @@ class Recorder:
         """
         line = locate_scenario(self.config.declaration)
         location = cause if self.known_bug_at(cause) else None
-        number = self._state(str(line), text, Seen(verdict), concern, location)
+        number = self._state(self._heading(str(line), text, location), Seen(verdict), concern)
         return self.publish(number, location)
 
     def see_again(self, number: int, location: SourceLocation | None, claim: Observed) -> None:
@@ -406,11 +421,8 @@ class Recorder:
         results = ((each.result, each.kind) for each in self.results)
         return (Result.INCONCLUSIVE, ResultKind.CHECK) in results
 
-    def _state(
-        self, line: str, text: str, claim: Claim, concern: Concern, marked: SourceLocation | None
-    ) -> int:
-        part, number = self.part.title if self.part else None, self.run_results.new_number()
-        heading = Heading(line, text, concern, self.known_bug_at(marked), part)
+    def _state(self, heading: Heading, claim: Claim, concern: Concern) -> int:
+        number, heading = self.run_results.new_number(), replace(heading, concern=concern)
         self.run_results.append(Stated(number, heading, claim, self._events.now()))
         return number
 

@@ -1,12 +1,21 @@
 """The verdict of a stored scenario, which the judge derives again from the records of its runs."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from itertools import chain, count
 from pathlib import Path
 
 from planc_runtime.engine.judge.needs import Survivors
 from planc_runtime.engine.judge.run_results import RunResults
 from planc_runtime.engine.record.completeness import require_whole
-from planc_runtime.engine.record.entries import Closed, Comparable, Entry, Examined, Gathered
+from planc_runtime.engine.record.entries import (
+    Closed,
+    Comparable,
+    Derived,
+    Entry,
+    Examined,
+    Gathered,
+    Stated,
+)
 from planc_runtime.engine.record.facts import NodeFacts
 from planc_runtime.engine.record.run_record import history_at
 from planc_runtime.engine.record.stored_record import HISTORY, read_entries
@@ -16,10 +25,12 @@ from planc_runtime.engine.summary.finished_run import FinishedRun
 from planc_runtime.engine.summary.joint_summary import join
 from planc_runtime.history import History
 from planc_runtime.history.operation import Operation
+from planc_runtime.results.redaction import TRIALS
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
+lazy from planc_runtime.races.recheck import stored_results
 
 _AROUND_THE_RUN = {
     ResultKind.UNEXPECTED_PASS: Ending.UNEXPECTED_PASS,
@@ -28,6 +39,7 @@ _AROUND_THE_RUN = {
     ResultKind.PYTEST_ERROR: Ending.ERROR,
 }
 """The events after the last run, which only the summary has, and how each ends a scenario."""
+_AFTER_ALL_CLAIMS = 1 << 40
 
 
 def replay_scenario(folder: Path) -> ScenarioSummary:
@@ -62,7 +74,7 @@ def _replay_run(folder: Path, stored: ScenarioSummary) -> FinishedRun:
     path, run_results = folder / HISTORY, RunResults()
     # A run that has not started has no history.
     operations = History.read_jsonl(path).operations if path.exists() else []
-    entries = list(read_entries(folder))
+    entries = list(_with_derived_claims(list(read_entries(folder)), folder))
     _name_first_cluster(entries, operations)
     for entry in entries:
         if isinstance(entry, Examined | Closed):
@@ -75,6 +87,22 @@ def _replay_run(folder: Path, stored: ScenarioSummary) -> FinishedRun:
     summarize(summary, run_results, Accounts(context=stored.context))
     comparable = run_results.record.all(Comparable)
     return FinishedRun(summary, RunNotes.of(comparable[-1]) if comparable else RunNotes())
+
+
+def _with_derived_claims(entries: Sequence[Entry], folder: Path) -> Iterator[Entry]:
+    if not any(isinstance(each, Derived) for each in entries):
+        yield from entries
+        return
+    # Other rules may give more results than the run had, which then come last.
+    blocks, spare_numbers = iter(stored_results(folder)), count(_AFTER_ALL_CLAIMS)
+    for entry in entries:
+        yield entry
+        if isinstance(entry, Derived):
+            if (claims := next(blocks, None)) is None:
+                raise ValueError(f"{TRIALS} lacks a block")
+            numbers = chain(range(entry.first, entry.end), spare_numbers)
+            for (heading, claim), number in zip(claims, numbers, strict=False):
+                yield Stated(number, heading, claim, entry.at)
 
 
 def _examine(run_results: RunResults, number: int) -> None:

@@ -17,7 +17,7 @@ import pytest
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.interfaces.backend import Settings, World
 from planc_runtime.interfaces.sql_statements import StatementWatch, WatchesStatements
-from planc_runtime.races.commits import Commits
+from planc_runtime.races.record.commits import Commits
 from planc_runtime.testing.cluster_fixture import ClusterFixture, NoResponse
 from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
 from support.docker import require_engine

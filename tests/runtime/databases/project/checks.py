@@ -14,7 +14,7 @@ lazy from planc_runtime.engine.options import Options, Test
 lazy from planc_runtime.engine.run import run_scenario
 lazy from planc_runtime.engine.usercode.dispatcher import UserCode
 lazy from planc_runtime.engine.wiring import requests
-lazy from planc_runtime.races.database_access import open_databases
+lazy from planc_runtime.races.stack.database_access import open_databases
 
 LOSS_IN_RESTART = "planc_runtime.databases.server_memory:loss_in_restart"
 

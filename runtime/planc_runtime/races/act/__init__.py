@@ -1,0 +1,1 @@
+"""The execution of a trial: restore, send, disturb, release and read."""

@@ -1,0 +1,1 @@
+"""The gathering of what the judge needs. It decides nothing."""

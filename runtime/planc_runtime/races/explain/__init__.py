@@ -1,0 +1,1 @@
+"""The texts for what the judge has concluded."""

@@ -1,0 +1,105 @@
+"""The choice of the trials in which one write meets one incident.
+
+A restart is slow, so one write, the *witness*, meets what depends more on the stack than on the
+write: the crash of a database, a new version, and a start of the service during an outage.
+"""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from planc_runtime.races.act.incidents import (
+    EndAfterAnswer,
+    EndInJob,
+    Isolation,
+    Outage,
+    Stall,
+    StopOfBusyWorker,
+    UnderIncident,
+)
+from planc_runtime.races.act.job_claims import BusyMoment, busy_moment
+from planc_runtime.races.act.routine import perform
+from planc_runtime.races.evidence.scenes import Scenes
+from planc_runtime.races.record.attempts import Attempt, Miss, Scene
+from planc_runtime.races.record.needs import Perform
+from planc_runtime.races.record.trials import BlockIncident, Method, Rank, Round, SubjectKind, Trial
+from planc_runtime.races.search.interruptions import SingleWrite
+from planc_runtime.races.search.series import SearchContext
+from planc_runtime.races.stack.stages import Stage, StagedRun
+from planc_runtime.races.study.cache_filling import CacheFilling
+from planc_vocabulary.overlaps import Incident
+
+
+class IncidentTrials(SingleWrite):
+    def __init__(
+        self, context: SearchContext, scenes: Scenes, whole: StagedRun, *, is_witness: bool
+    ) -> None:
+        super().__init__(context, SubjectKind.INCIDENT, whole)
+        self._incidents, self._scenes = context.incidents, scenes
+        self._filling = CacheFilling(self._runner, self.cache, self._write)
+        self.pending = [
+            trial
+            for fault in self._incidents.all
+            for trial in self._trials(fault, is_witness=is_witness)
+            if trial.is_thorough or not fault.is_slow
+        ]
+
+    def _trials(self, fault: BlockIncident, *, is_witness: bool) -> Iterator[Trial]:
+        """Those that restart the service come last, because they may end its sessions."""
+        trial = Trial(Method.INCIDENT, Rank(Round.INCIDENTS, turn=fault.number), incident=fault)
+        if fault.kind != Incident.UPGRADE and self._incidents.hits_worker(fault, self._entry):
+            # Only a write with a job reaches a worker, unless the block has no such write.
+            has_job = bool(self._entry.late.places)
+            is_substitute = is_witness and not any(
+                e.late.places for e in self._runner.session.writes
+            )
+            if has_job and fault.kind in (Incident.CRASH, Incident.RESTART):
+                yield trial._replace(is_of_worker=True)
+            if has_job and fault.kind == Incident.RESTART:
+                yield trial._replace(is_of_worker=True, is_between_statements=True)
+            if is_substitute or (has_job and fault.kind != Incident.CRASH):
+                yield trial
+            return
+        yield trial
+        if fault.kind not in (Incident.PAUSE, Incident.ISOLATE):
+            rank = Rank(Round.RESTARTS if is_witness else Round.MORE_RESTARTS, turn=fault.number)
+            yield trial._replace(rank=rank, is_thorough=True)
+
+    async def perform(self, need: Perform) -> Attempt:
+        trial, fault, runner, entry = need.trial, need.trial.incident, self._runner, self._entry
+        assert fault is not None
+        moment = None
+        if trial.is_between_statements:
+            moment = busy_moment(self._whole, fault.machines, runner.session.ledger)
+            if moment is None:
+                return Attempt(None, Miss.NEEDLESS)
+        reads = await self._scenes.sound_reads(entry) if trial.is_thorough else ()
+        others = await self._scenes.other_writes(entry) if need.with_other_writes else ()
+        if not trial.is_thorough and self._incidents.may_hit_cache(fault, entry):
+            stage, cache = await self._filling.prepare(entry.start)
+        else:
+            stage, cache = await runner.session.stage(entry.start), None
+        services, starts = self._services, self._services.starts
+        running = [each.machine for each in services.nodes if each.running]
+        disturbance = self._disturbance(need, stage, moment)
+        attempt = await perform(runner, entry.start, [self._write], disturbance)
+        has_uncalled = bool(services.uncalled_by([entry.call]))
+        scene = Scene(starts, running, has_uncalled, services.longest_start, reads, others, cache)
+        return replace(attempt, scene=scene)
+
+    def _disturbance(self, need: Perform, stage: Stage, moment: BusyMoment | None) -> UnderIncident:
+        trial, fault = need.trial, need.trial.incident
+        assert fault is not None
+        common = self._incidents, fault, self._whole, stage, self._services.starts
+        if moment:
+            return StopOfBusyWorker(*common, moment)
+        if trial.is_of_worker:
+            return EndInJob(*common)
+        match fault.kind:
+            case Incident.PAUSE:
+                return Stall(*common, need.stall or self._incidents.seconds_of(fault))
+            case Incident.ISOLATE:
+                return Isolation(*common)
+            case Incident.RESTART:
+                return Outage(*common, trial.is_thorough)
+            case Incident.CRASH | Incident.UPGRADE:
+                return EndAfterAnswer(*common, trial.is_thorough)

@@ -1,0 +1,1 @@
+"""Access to the running system: its requests, tables, mocks and nodes."""

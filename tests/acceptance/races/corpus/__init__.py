@@ -1,0 +1,1 @@
+"""The stored trials of known bugs and of their healthy twins."""

@@ -1,0 +1,1 @@
+../cache-refilled/use.py

@@ -1,0 +1,1 @@
+../effects-and-half-writes/web.py

@@ -1,0 +1,1 @@
+../locks-links-and-caches/web.py

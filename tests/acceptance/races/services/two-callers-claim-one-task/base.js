@@ -1,0 +1,1 @@
+../orphan-row-breaks-a-read/base.js
