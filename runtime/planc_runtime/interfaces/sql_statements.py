@@ -47,6 +47,8 @@ class SqlStatement:
     undoes: int = 0
     """The number of its connection's latest uncommitted writes that it rolls back."""
     dialect: Dialect = Dialect.OTHER
+    has_failed: bool = False
+    """Whether its answer is an error. Only evidence shows this."""
 
 
 class AnswerHold(Protocol):

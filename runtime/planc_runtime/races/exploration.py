@@ -23,6 +23,7 @@ from planc_runtime.races.record.entries import StackEnded
 from planc_runtime.races.search.further_stacks import FirstStack, serve
 from planc_runtime.races.search.search import Search
 from planc_runtime.races.search.series import SearchContext
+from planc_runtime.races.stack.trial_logs import TrialLogs
 from planc_runtime.races.study.earlier_watches import EarlierWatches
 from planc_runtime.races.study.job_finder import NeedsCloserLook
 from planc_runtime.races.study.missed_jobs import MissedJobs
@@ -48,7 +49,8 @@ class Exploration:
         facts = block_facts(config, recorder, block, context.incidents.all)
         facts = replace(facts, is_dry=self._seconds == 0)
         self._results = BlockResults(config, recorder, block, facts)
-        self._gatherer = Gatherer(context.runner, context.services)
+        logs = TrialLogs(context.services.topology, config.root)
+        self._gatherer = Gatherer(context.runner, context.services, logs)
         self._search = search = Search(context, self._gatherer, facts)
         self._gatherer.on_report = lambda: self._results.announce_findings(search.alarms)
         # A check that is marked as a known bug may fail without failing the scenario.

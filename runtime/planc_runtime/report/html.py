@@ -40,6 +40,7 @@ from planc_runtime.results.manifest import RUN_COVERAGE
 from planc_runtime.results.quality_gate_results import GateResults
 from planc_vocabulary.phrases import plural
 lazy from planc_runtime.report.coverage_table import CoverageTable
+lazy from planc_runtime.report.race_picture import race_picture
 lazy from planc_runtime.results.findings import list_heading
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
@@ -209,7 +210,8 @@ def _environment() -> Environment:
     environment.filters["ticked"] = ticked
     environment.filters["in_short"] = in_short
     environment.filters["story_rows"] = reported_rows
-    # The function is not named here, so that a run without findings does not load it.
+    # These functions are not named here, so that a run without findings does not load them.
+    environment.filters["race_picture"] = lambda data: race_picture(data)
     environment.filters["list_heading"] = lambda count: list_heading(count)
     environment.filters["behind"] = more_details
     environment.filters["rate"] = lambda value: "–" if value is None else f"{value:,.1f}/s"

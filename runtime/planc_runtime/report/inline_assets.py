@@ -34,7 +34,7 @@ SCRIPTS = (
 COVERAGE_SCRIPTS = ("theme.js",)
 PICTURES = {".png": "png", ".jpg": "jpeg", ".jpeg": "jpeg", ".webp": "webp", ".gif": "gif"}
 """The image formats that are embedded in a page."""
-STYLES = ("page.css", "report.css", "timeline.css", "print.css")
+STYLES = ("page.css", "report.css", "races.css", "timeline.css", "print.css")
 
 
 @cache

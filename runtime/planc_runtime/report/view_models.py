@@ -30,6 +30,7 @@ from planc_runtime.results.reported_stories import ReportedStory, stories_of
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.times_of_interest import shown_at
 from planc_vocabulary.output_terms import explain_terms
+from planc_vocabulary.result_kinds import ResultKind
 lazy from planc_runtime.report.conflict_diagram import first_conflict
 lazy from planc_runtime.report.counterexample_diagram import draw as draw_counterexample_diagram
 lazy from planc_runtime.report.cycle_diagram import draw as draw_cycle_diagram
@@ -275,7 +276,7 @@ def _scenario(
         proofs=[
             _counterexample(each, summary)
             for each in summary.expectations
-            if each.evidence or each.log_lines
+            if (each.evidence or each.log_lines) and not _is_drawn_race(each, stories)
         ],
         charts=_charts(summary, scenario_events.length),
         faults=[_fault_row(fault, scenario_events) for fault in summary.faults],
@@ -297,6 +298,10 @@ def _conflict(summary: ScenarioSummary) -> Conflict | None:
     if summary.verdict is not ScenarioVerdict.FAILED:
         return None
     return first_conflict(summary)
+
+
+def _is_drawn_race(result: ExpectationSummary, stories: Sequence[ReportedStory]) -> bool:
+    return result.kind is ResultKind.RACE and any(each.rounds[0] is result for each in stories)
 
 
 def _counterexample(

@@ -238,6 +238,7 @@ def _race(location: str, measured: str, data: Mapping[str, Any]) -> Story:
             if text
         ],
         found=data["rows"],
+        logs=data.get("logged", []),
         xfails=data.get("xfails", []),
         replay=data["replay"],
     )

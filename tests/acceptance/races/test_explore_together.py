@@ -1,5 +1,6 @@
 """`explore together` on real databases: each planted bug is one finding, and its fix passes."""
 
+import re
 import shlex
 import shutil
 import sys
@@ -149,7 +150,8 @@ def test_the_healthy_service_passes(tmp_path, product):
 
     assert summary.verdict == "passed"
     assert summary.expectations[-1].data["trials_left"] == 0
-    [note] = (each for each in summary.remarks if not summary.is_routine(each))
+    # PostgreSQL has a remark of its own on a host that lacks its usual locale.
+    [note] = (e for e in summary.remarks if not (summary.is_routine(e) or "used the locale" in e))
     assert note.startswith("api.book kept lowering shows.seats")
     data = summary.expectations[-1].data
     harmless = {"no difference", "excused"}
@@ -172,13 +174,19 @@ def test_a_finding_shows_its_statements_and_its_replay_passes_on_the_fix(tmp_pat
     assert explore(tmp_path, "", block, "mariadb", arguments=replay).verdict == "passed"
 
 
-@pytest.mark.nightly
-def test_a_server_error_that_only_an_overlap_causes_fails(tmp_path):
+@pytest.mark.parametrize("product", products("postgres"))
+def test_a_server_error_that_only_an_overlap_causes_fails(tmp_path, product):
     block, replay = ["call api.create(7)"], ("run", "--calls", "api.create,api.create")
 
-    summary = explore(tmp_path, "buggy", block, arguments=replay)
+    summary = explore(tmp_path, "buggy", block, product, arguments=replay)
 
     assert findings(summary) == ["server-error by api.create"]
+    [data] = (each.data for each in races(summary))
+    steps = zip(data["roles"], data["side_by_side"][1:-1], strict=True)
+    failed = ["".join(line).split()[0] for role, line in steps if role == "failed"]
+    assert failed == ([] if product == "sqlite" else ["insert"])
+    assert re.search("(?i)unique|duplicate", "".join(data["logged"]))
+    assert data["violated_at"] > 0
 
 
 @pytest.mark.parametrize(("mode", "harms"), [("buggy", ["double-write"]), ("", [])])
@@ -191,11 +199,11 @@ def test_a_lost_answer_must_not_store_a_write_twice(tmp_path, mode, harms):
     assert summary.verdict == ("failed" if harms else "passed")
 
 
-@pytest.mark.parametrize(("mode", "harms"), [("buggy", ["lost-data"]), ("", [])])
+@pytest.mark.parametrize(("mode", "harms"), [("buggy", ["lost-data", "lost-update"]), ("", [])])
 def test_a_crash_between_two_commits_must_lose_nothing(tmp_path, mode, harms):
     block = ["call api.annotate(show, unique_number())"]
 
-    summary = explore(tmp_path, mode, block, arguments=("run", "--calls", "api.annotate"))
+    summary = explore(tmp_path, mode, block)
 
     assert [each.split()[0] for each in findings(summary)] == harms
     assert summary.verdict == ("failed" if harms else "passed")

@@ -4,6 +4,7 @@ import json
 import os
 import sqlite3
 import threading
+import traceback
 import uuid
 from contextlib import contextmanager, nullcontext, suppress
 from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
@@ -184,6 +185,7 @@ class Handler(BaseHTTPRequestHandler):
         except Refused as refusal:
             [status] = refusal.args
         except Exception as error:
+            traceback.print_exc()
             status, value = 500, repr(error)
         body = {"value": value} if status == 200 else {"error": value or status}
         data = json.dumps(body).encode()

@@ -66,7 +66,8 @@ def is_excused(service, recounts, *, first_read_after=0.0):
         return runner, alone, apart
 
     runner, alone, apart = asyncio.run(ask())
-    gatherer, rule = Gatherer(runner, None), ignores_repetition(runner.known, alone, apart, None)
+    gatherer = Gatherer(runner, None, Mock())
+    rule = ignores_repetition(runner.known, alone, apart, None)
     return judged(rule, lambda need: asyncio.run(gatherer._meet(need, Mock())))
 
 

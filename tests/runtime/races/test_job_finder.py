@@ -169,7 +169,7 @@ def test_one_late_request_makes_no_route_periodic(service):
 def test_a_trial_that_an_unknown_timer_has_spoilt_is_repeated(service, method, repetitions):
     service.every(9, insert("events", kind="beat"))
     session = Mock(writes=[with_job_found(service, None)], job_finder=service.job_finder)
-    gatherer = Gatherer(Mock(observer=service.observer, session=session), None)
+    gatherer = Gatherer(Mock(observer=service.observer, session=session), None, Mock())
     alarm = MagicMock(places=[EVENTS], trial=Trial(method, Rank(Round.FURTHER)))
 
     assert judged(_has_met_timer([alarm]), lambda need: asyncio.run(gatherer._meet(need, None)))
@@ -193,7 +193,7 @@ def runner_with_ticking_read(service):
 def test_a_read_is_compared_except_for_what_a_timer_changes(service, sold, path, monkeypatch):
     runner, read = runner_with_ticking_read(service)
     monkeypatch.setattr(Runner, "in_order", AsyncMock())
-    case, gatherer = replace(case_with(), known=runner.known), Gatherer(runner, None)
+    case, gatherer = replace(case_with(), known=runner.known), Gatherer(runner, None, Mock())
     view = {read: json_reply({"id": 1, "age": 9, "sold": sold})}
 
     def meet(need):

@@ -175,9 +175,11 @@ def test_a_page_tells_each_race_once(page: Any, tmp_path: Path) -> None:
     # A race is recorded after the last trial, which is not when it happened.
     assert page.locator("path.finding, [data-finding]").count() == 0
 
-    # The evidence adds the other statements, and all of a known bug, which has no story here.
-    for evidence in page.locator(".proof summary").all():
-        evidence.click()
+    # A known bug has no story here, so its picture is among the evidence.
+    page.locator(".proof > summary").click()
+    assert "SELECT 1 FROM " not in page.locator("body").inner_text()
+    for folded in page.locator(".race summary").all():
+        folded.click()
     shown = page.locator("body").inner_text()
     for start in ("SELECT 1 FROM ", "rows in ", "--calls shop.add_"):
         assert [shown.count(start + table) for table in ("users", "orders", "carts")] == [1, 1, 1]

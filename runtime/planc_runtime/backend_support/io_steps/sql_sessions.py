@@ -138,6 +138,10 @@ class _Readable(SqlSession):
             self._current = Answered(label, sql, dialect=self._dialect)
             self._found.append(self._current)
 
+    def _note_error(self) -> None:
+        if self._found:
+            self._found[-1].has_failed = True
+
     def _reported(self, verb: str) -> Answered:
         """A transaction can end without a statement, as at the Sync of a pipeline."""
         if not self._found:
@@ -242,6 +246,7 @@ class _Postgres(_Readable):
                 self._transaction.roll_back()  # Only another connection can commit them now.
         if kind == b"E":
             self._has_failed = True
+            self._note_error()
         elif command.verb in _WRITES:
             self._write()
         if kind == b"C":
@@ -375,6 +380,7 @@ class _MySql(_Readable):
             self._has_begun = True
             self._report(command.label, command.sql)
         if kind == self._ERROR:
+            self._note_error()
             self._failed(command, int.from_bytes(packet[1:3], "little"))
         elif not self._eofs_left:
             if kind == self._OK:

@@ -24,6 +24,7 @@ class Answered:
     commits: bool = False
     undoes: int = 0
     dialect: Dialect = Dialect.OTHER
+    has_failed: bool = False
 
 
 def words_of(statement: Sequence[Token], dialect: Dialect) -> tuple[str, ...]:

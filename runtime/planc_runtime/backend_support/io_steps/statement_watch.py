@@ -173,7 +173,7 @@ class StatementWatches:
         if (sender := node if is_embedded else self._nodes.get(address)) is None:
             self._cannot_see(node, f"{address}, which is no node's address", address)
             return
-        label, sql, changes, commits, undoes, dialect = message["statement"]
+        label, sql, changes, commits, undoes, dialect, has_failed = message["statement"]
         at = self._now() - (time.monotonic() - message["time"])
         connection = f"{node} {message['connection']}"
         statement = SqlStatement(
@@ -187,6 +187,7 @@ class StatementWatches:
             is_embedded,
             undoes,
             Dialect(dialect),
+            has_failed,
         )
         for watch in self.watches:
             if is_embedded or node in watch.servers:

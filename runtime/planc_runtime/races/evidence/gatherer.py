@@ -1,7 +1,7 @@
 """The loop of one trial: the judge names a need, the gatherer meets it, and the record has both."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Iterable, Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
 from typing import Any, Protocol
@@ -59,10 +59,12 @@ from planc_runtime.races.record.sql_traces import named_in
 from planc_runtime.races.record.trials import NoFreshRecords, Subject, Trial
 from planc_runtime.races.stack.services import Services
 from planc_runtime.races.stack.stages import StagedRun, staged
+from planc_runtime.races.stack.trial_logs import TrialLogs
 from planc_runtime.races.study.cache_entries import CacheEntries
 from planc_runtime.races.study.repeatability import repeatable_run
 from planc_runtime.races.study.serial_runs import Runner
 from planc_runtime.results.progress_messages import Phase
+from planc_vocabulary.overlaps import Harm
 
 
 class Performer(Protocol):
@@ -83,8 +85,8 @@ class Performer(Protocol):
 
 
 class Gatherer:
-    def __init__(self, runner: Runner, services: Services) -> None:
-        self._runner, self._services = runner, services
+    def __init__(self, runner: Runner, services: Services, logs: TrialLogs) -> None:
+        self._runner, self._services, self._logs = runner, services, logs
         self._observer, self._journal = runner.observer, runner.observer.journal
         self.on_report: Callable[[], None] = lambda: None
         """It is called as soon as the results have a new alarm."""
@@ -95,6 +97,7 @@ class Gatherer:
         """Raises RestoreFailed, DatabaseError and StepFailed."""
         journal, judge, now = self._journal, self._journal.judge, self._observer.now
         self.note_session()
+        self._logs.mark()
         journal.add(TrialBegun(performer.subject, trial, now()))
         unconfirmed = len(judge.results.tally.unconfirmed)
         try:
@@ -139,10 +142,13 @@ class Gatherer:
             self._quote(alarms)
             self.on_report()
 
-    def _quote(self, alarms: Iterable[Alarm]) -> None:
+    def _quote(self, alarms: Sequence[Alarm]) -> None:
         statements = (each for alarm in alarms for _, each in alarm.order if each.sql)
-        if texts := {(e.connection, e.time): redacted(e.sql[:EXAMINED]) for e in statements}:
-            self._journal.add(Quoted(texts))
+        texts = {(e.connection, e.time): redacted(e.sql[:EXAMINED]) for e in statements}
+        errors = (each for each in alarms if each.kind is Harm.SERVER_ERROR)
+        logged = {each.run.began: self._logs.errors_since_mark() for each in errors}
+        if texts or logged:
+            self._journal.add(Quoted(texts, logged))
 
     async def _answered(self, need: Need[Any], performer: Performer) -> Answered:
         answer, lacks_fresh_records = None, False

@@ -10,15 +10,35 @@ from planc_runtime.races.record.calls import StudiedCall
 from planc_runtime.races.record.changes import Aspect, Place
 from planc_runtime.races.record.trials import Ending
 from planc_vocabulary.overlaps import BOOKKEEPING
-from planc_vocabulary.phrases import plural, some_names
+from planc_vocabulary.phrases import first_few, plural, some_names
 from planc_vocabulary.result_kinds import Routine
+
+type _NameList = tuple[str, Iterable[str]]
+"""A remark, and the names that replace its word NAMES. Without any, it is left out."""
 
 
 def notes_on(conclusion: Conclusion) -> list[str]:
-    notes = [*_omissions(conclusion), *map(Routine, _about_trials(conclusion))]
-    for account in conclusion.accounts:
-        notes += (*_omissions_of_stack(account), *map(Routine, _about_stack(account)))
+    accounts = conclusion.accounts
+    notes = [
+        *_omissions(conclusion),
+        *map(Routine, _about_trials(conclusion)),
+        *[*each.reach.stores.blind_spots for each in accounts],
+        *map(Routine, [*each.reach.stores.unread for each in accounts]),
+        *_merged([*_omissions_of_stack(each) for each in accounts]),
+        *map(Routine, _merged([*_about_stack(each) for each in accounts])),
+    ]
     return list(dict.fromkeys(notes))
+
+
+def _merged(lists: Iterable[_NameList]) -> Iterator[str]:
+    """Yield each remark once, with the names that any stack has for it."""
+    merged: dict[str, list[str]] = {}
+    for template, names in lists:
+        merged.setdefault(template, []).extend(names)
+    for template, names in merged.items():
+        if names:
+            start, _, end = template.rpartition("NAMES")
+            yield start + some_names(names) + end
 
 
 def _omissions(conclusion: Conclusion) -> Iterator[str]:
@@ -30,24 +50,22 @@ def _omissions(conclusion: Conclusion) -> Iterator[str]:
         )
 
 
-def _omissions_of_stack(account: Account) -> Iterator[str]:
+def _omissions_of_stack(account: Account) -> Iterator[_NameList]:
     session, reach = account.known.session, account.reach
-    for call in (each.call for each in session.writes if each.is_stored_again):
-        if call.has_idempotency_key:
-            yield (
-                f"not tested: the idempotency key of {call.name}; two calls in a row are both "
-                "stored, which no trial counts as harm: to forbid it, send the call twice "
-                "in another scenario, and `expect` equal results"
-            )
+    keyed = (e for e in session.writes if e.is_stored_again and e.call.has_idempotency_key)
+    yield (
+        "not tested: the idempotency key of NAMES; two calls in a row are both stored, which no "
+        "trial counts as harm: to forbid it, send the call twice in another scenario, and "
+        "`expect` equal results",
+        _names(keyed),
+    )
     untested = {gap.call for gap in account.gaps()}
-    reads = (each.call.name for each in session.reads if each.call.may_write)
-    if idle := [name for name in reads if name not in untested]:
-        yield f"taken for reads, because they changed no record: {some_names(idle)}"
-    if timed := sorted(map(_timed_text, account.known.relevance.timed)):
-        yield f"not tested: what a timer or an unknown job does to {some_names(timed)}"
-    if silent := sorted(reach.jobs.silent_workers):
-        yield f"not tested: any jobs of {some_names(silent)}, which opened no connection"
-    yield from reach.stores.blind_spots
+    idle = (e for e in session.reads if e.call.may_write and e.call.name not in untested)
+    yield "taken for reads, because they changed no record: NAMES", _names(idle)
+    timed = sorted(map(_timed_text, account.known.relevance.timed))
+    yield "not tested: what a timer or an unknown job does to NAMES", timed
+    silent = sorted(reach.jobs.silent_workers)
+    yield "not tested: any jobs of NAMES, which opened no connection", silent
 
 
 def _about_trials(conclusion: Conclusion) -> Iterator[str]:
@@ -57,16 +75,19 @@ def _about_trials(conclusion: Conclusion) -> Iterator[str]:
         yield f"further stacks ran some of the trials; their logs are in {', '.join(folders)}"
     for number in (each.heading.number for each in conclusion.lost):
         yield f"the trials of stack-{number} were repeated, because it ended without a pass"
-    # A hunt counts them itself.
-    if (left_out := conclusion.left_out) and not block.is_hunt:
-        total = plural(left_out + tally.done.total() + conclusion.void, "trial")
-        yield f"left out: the last {left_out} of {total}; `planc hunt` runs them"
+    # These are the numbers of the report's table. A hunt counts them itself.
+    left_out, total = len(tally.trials_with(Ending.LEFT_OUT)), len(tally.listed)
+    if (left_out or omissions.untried_limits) and not block.is_hunt:
+        parts = [f"{left_out} of {plural(total, 'trial')}"] if left_out else []
+        if omissions.untried_limits:
+            parts.append(f"the limits of {plural(omissions.untried_limits, 'write')}")
+        yield f"left out: {', and '.join(parts)}; `planc hunt` runs them"
     incidents = filter(None, (each.incident for each in tally.trials_with(Ending.LEFT_OUT)))
     if spared := " and ".join(sorted({f"`{each.text}`" for each in incidents if each.is_slow})):
         yield f"only some writes met {spared}; `planc hunt` tries the others"
     unused = (row_of(each) for each in tally.listed if each.ending is Ending.NOT_NEEDED)
     if needless := [f"{each['calls']} under `{each['schedule']}`" for each in unused]:
-        yield f"not needed, because they could show nothing new: {some_names(needless)}"
+        yield f"not needed, because they could show nothing new: {first_few(needless, 6)}"
     if conclusion.void:
         yield f"{plural(conclusion.void, 'trial')} tested nothing: no call was held or accepted"
     for reason in dict.fromkeys(omissions.unreached_limits.values()):
@@ -80,35 +101,30 @@ def _about_trials(conclusion: Conclusion) -> Iterator[str]:
         yield f"not paired, because they work in no common state: {some_names(omissions.apart)}"
 
 
-def _about_stack(account: Account) -> Iterator[str]:
+def _about_stack(account: Account) -> Iterator[_NameList]:
     reach, relevance = account.reach, account.known.relevance
-    yield from reach.stores.unread
-    if prompt := sorted(reach.jobs.unfollowed):
-        yield f"no job was awaited, because the last run showed none: {some_names(prompt)}"
-    if gets := _names(each for each in reach.calls if each.keeps_books):
-        yield f"taken for reads, as the plan allows their {BOOKKEEPING}: {gets}"
-    if fresh := _names(each for each in account.known.session.writes if each.needs_fresh_records):
-        cause = reach.stores.restore_obstacle or "they behave differently after a restore"
-        yield f"tried on fresh records ({cause}): {fresh}"
-    if omitted := sorted(reach.bookkeeping):
-        yield f"taken for logs or sessions, unless a read shows harm: {some_names(omitted)}"
-    if periodic := sorted(map(_timed_text, relevance.periodic_routes)):
-        yield f"not compared, because they also arrive without a call: {some_names(periodic)}"
-    if refused := _names(reach.jobs.refused_after_trials):
-        yield f"refused after the trials, so not checked for a late worker: {refused}"
-    if shared := sorted(relevance.timer_rows):
-        yield f"not compared: the rows that a timer adds to {some_names(shared)}"
-    if early := _names(reach.before_jobs):
-        yield f"refused after the last write's job, so sent without it: {early}"
-    if broken := _names(reach.broken_in_order):
-        yield f"got a server error in order, and worked at another attempt: {broken}"
-    if random := relevance.random_columns:
-        yield f"not compared, because they differ between equal runs: {some_names(random)}"
+    prompt = sorted(reach.jobs.unfollowed)
+    yield "no job was awaited, because the last run showed none: NAMES", prompt
+    gets = _names(each for each in reach.calls if each.keeps_books)
+    yield f"taken for reads, as the plan allows their {BOOKKEEPING}: NAMES", gets
+    fresh = _names(each for each in account.known.session.writes if each.needs_fresh_records)
+    cause = reach.stores.restore_obstacle or "they behave differently after a restore"
+    yield f"tried on fresh records ({cause}): NAMES", fresh
+    yield "taken for logs or sessions, unless a read shows harm: NAMES", sorted(reach.bookkeeping)
+    periodic = sorted(map(_timed_text, relevance.periodic_routes))
+    yield "not compared, because they also arrive without a call: NAMES", periodic
+    refused = _names(reach.jobs.refused_after_trials)
+    yield "refused after the trials, so not checked for a late worker: NAMES", refused
+    yield "not compared: the rows that a timer adds to NAMES", sorted(relevance.timer_rows)
+    early = _names(reach.before_jobs)
+    yield "refused after the last write's job, so sent without it: NAMES", early
+    broken = _names(reach.broken_in_order)
+    yield "got a server error in order, and worked at another attempt: NAMES", broken
+    yield "not compared, because they differ between equal runs: NAMES", relevance.random_columns
 
 
-def _names(entries: Iterable[StudiedCall]) -> str:
-    names = [each.call.name for each in entries]
-    return some_names(names) if names else ""
+def _names(entries: Iterable[StudiedCall]) -> list[str]:
+    return [each.call.name for each in entries]
 
 
 def _timed_text(place: Place) -> str:

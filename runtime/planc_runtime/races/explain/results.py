@@ -9,8 +9,10 @@ from planc_runtime.engine.record.claims import DifferentTrial, Explored, Seen
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.races.explain import finding_text
+from planc_runtime.races.explain.damaged_rows import damaged_rows
 from planc_runtime.races.explain.gap_text import accepted_gap_texts, open_gap_texts, reason_of
 from planc_runtime.races.explain.notes import notes_on
+from planc_runtime.races.explain.statement_order import short_steps, side_by_side, whole_steps
 from planc_runtime.races.explain.trial_list import row_of
 from planc_runtime.races.judge.alarms import Alarm, Excuse
 from planc_runtime.races.judge.conclusion import Conclusion, InvariantResult, RaceFinding
@@ -23,12 +25,14 @@ from planc_vocabulary.result_kinds import (
     DIFFERENCES,
     OTHER_DOUBTS,
     REFUSED_CALL,
+    VIOLATED_AT,
     ResultKind,
     Routine,
 )
 
 TEXT = "explore together"
 _TESTED = "tested"
+_SHOWN_ROWS = 4
 
 
 class BlockResult(NamedTuple):
@@ -181,15 +185,22 @@ def _replay(alarm: Alarm, block: BlockFacts) -> str:
 
 
 def _race_data(alarm: Alarm, block: BlockFacts) -> dict[str, Any]:
+    steps, damaged = whole_steps(alarm), damaged_rows(alarm, most=_SHOWN_ROWS)
     data: dict[str, Any] = {
         "calls": alarm.calls,
         "tables": alarm.tables,
         "replay": _replay(alarm, block),
-        "side_by_side": finding_text.side_by_side(alarm, is_whole=True),
+        "side_by_side": side_by_side(alarm, steps),
+        "roles": [each.role for each in steps],
+        "damaged_rows": [[title, list(states.items())] for title, states in damaged],
+        "other_evidence": list(finding_text.other_evidence(alarm)),
         # Stored summaries have this key.
-        "telling": finding_text.side_by_side(alarm, is_whole=False),
+        "telling": side_by_side(alarm, short_steps(alarm)),
         "rows": list(finding_text.rows(alarm)),
+        "logged": list(alarm.logged),
     }
+    if alarm.is_of_first_stack:
+        data[VIOLATED_AT] = alarm.run.answered
     if alarm.trial.incident is not None:
         data["incident"] = alarm.trial.incident.text
     return data

@@ -63,6 +63,10 @@ class Alarm:
     """Whether a line of the plan makes an advisory or an undecided harm a failure."""
     is_undisturbed: bool = False
     """Whether the trial's fault or overlap did not come about, so that its call only ran."""
+    logged: Sequence[str] = ()
+    """The errors in the nodes' logs during the trial of a server error."""
+    is_of_first_stack: bool = False
+    """Whether its times are those of the scenario's timeline. A further stack has its own."""
 
     @property
     def location(self) -> SourceLocation:

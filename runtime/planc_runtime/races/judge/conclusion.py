@@ -1,6 +1,7 @@
 """What the trials of all stacks amount to: the findings of a block, and its other results."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from functools import cached_property
 from typing import NamedTuple
 
@@ -145,6 +146,7 @@ class Conclusion:
 
     @property
     def left_out(self) -> int:
+        """How much of the search remains. Each limit that was not tried counts as a trial."""
         trials = self.tally.trials_with(Ending.LEFT_OUT)
         wanted = sum(each.rank.round is not Round.MORE_RESTARTS for each in trials)
         return wanted + self.omissions.untried_limits
@@ -262,8 +264,8 @@ def _is_accepted(gap: Gap, block: BlockFacts) -> bool:
 def _alarms_of(stacks: Iterable[JudgedStack]) -> list[Alarm]:
     """Return the alarms of several stacks, as a single stack would have reported them."""
     reported = [
-        (place, judge.quoted(alarm))
-        for _, judge in stacks
+        (place, replace(judge.quoted(alarm), is_of_first_stack=heading.number == 1))
+        for heading, judge in stacks
         for place, alarm in judge.results.reported
     ]
     return distinct_alarms(alarm for _, alarm in sorted(reported, key=lambda each: each[0]))

@@ -28,6 +28,7 @@ from planc_runtime.races.record.entries import (
 from planc_runtime.races.record.facts import Fact
 from planc_runtime.races.record.needs import Judging, Need
 from planc_runtime.races.record.trials import NoFreshRecords
+from planc_vocabulary.overlaps import Harm
 
 
 class LackingEvidence(ValueError):
@@ -46,6 +47,7 @@ class StackJudge:
         self.end = StackEnded(InvariantTally())
         self._steps: Judging[Ruling] | None = None
         self._quoted: dict[tuple[str, float], str] = {}
+        self._logged: dict[float, Sequence[str]] = {}
 
     def add(self, entry: StackEntry) -> None:
         """Raises LackingEvidence."""
@@ -55,6 +57,7 @@ class StackJudge:
             self._answer(entry)
         elif isinstance(entry, Quoted):
             self._quoted |= entry.texts
+            self._logged |= entry.logged
         elif isinstance(entry, Abandoned):
             self.step = None
         elif isinstance(self.step, Need):
@@ -63,14 +66,15 @@ class StackJudge:
             self._between_trials(entry)
 
     def quoted(self, alarm: Alarm) -> Alarm:
-        """Return an alarm whose statements have their literals."""
+        """Return an alarm with the literals of its statements, and with its log lines."""
 
         def whole(statement: SqlStatement) -> SqlStatement:
             key = statement.connection, statement.time
             return replace(statement, sql=self._quoted.get(key, statement.sql))
 
         order = [(index, whole(each)) for index, each in alarm.order]
-        return replace(alarm, order=order, held=alarm.held and whole(alarm.held))
+        logged = self._logged.get(alarm.run.began, ()) if alarm.kind is Harm.SERVER_ERROR else ()
+        return replace(alarm, order=order, held=alarm.held and whole(alarm.held), logged=logged)
 
     def _between_trials(self, entry: BatchBegun | TrialBegun | Skipped | StackEnded) -> None:
         match entry:

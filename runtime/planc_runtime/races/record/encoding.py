@@ -196,7 +196,8 @@ class Encoder:
         """All but its connection and its time is the same in each run."""
         sql = without_literals(statement) if statement.sql else ""
         shape = (statement.sender, statement.label, sql, statement.changes, statement.commits)
-        key = (*shape, statement.is_embedded, statement.undoes, statement.dialect)
+        details = (statement.is_embedded, statement.undoes, statement.dialect, statement.has_failed)
+        key = (*shape, *details)
         if (text := self._shapes.get(key)) is None:
             text = self._shapes[key] = self._reference(self._list(key, 0))
         return f'{{"sql":[{text},{self._text(statement.connection, 0)},{statement.time!r}]}}'

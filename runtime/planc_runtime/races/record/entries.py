@@ -91,6 +91,8 @@ class Quoted:
 
     texts: Mapping[tuple[str, float], str]
     """They are keyed by the connection and the time."""
+    logged: Mapping[float, Sequence[str]] = field(default_factory=dict)
+    """The log lines of a server error, keyed by the time at which its run began."""
 
 
 @dataclass(slots=True)

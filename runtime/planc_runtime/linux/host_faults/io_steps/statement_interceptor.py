@@ -184,6 +184,7 @@ class StatementInterceptor:
                 each.commits,
                 each.undoes,
                 each.dialect,
+                each.has_failed,
             )
             self._channel.send(
                 statement=fields,

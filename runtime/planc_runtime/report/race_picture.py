@@ -1,0 +1,41 @@
+"""The picture of a race: a lane of statements for each call, and the rows that they damaged."""
+
+from collections.abc import Mapping, Sequence
+from itertools import groupby
+from typing import Any, NamedTuple
+
+
+class Step(NamedTuple):
+    lane: int
+    text: str
+    role: str | None
+    """None if it has no part in the damage."""
+
+
+class RacePicture(NamedTuple):
+    requests: Sequence[str]
+    sections: Sequence[tuple[bool, Sequence[Step]]]
+    """The steps in order, each group with whether it is folded."""
+    responses: Sequence[str]
+    damaged_rows: Sequence[tuple[str, Sequence[tuple[str, str]]]]
+    other_evidence: Sequence[str]
+
+
+def race_picture(data: Mapping[str, Any]) -> RacePicture:
+    """The summaries of earlier releases have no roles, and their rows only as lines of text."""
+    requests, *lines, responses = data["side_by_side"]
+    roles = data.get("roles", [""] * len(lines))
+    steps = (
+        Step(lane, text, role)
+        for line, role in zip(lines, roles, strict=True)
+        for lane, text in enumerate(line)
+        if text
+    )
+    groups = groupby(steps, key=lambda each: each.role is None)
+    return RacePicture(
+        requests,
+        [(is_folded, list(group)) for is_folded, group in groups],
+        responses,
+        data.get("damaged_rows", ()),
+        data.get("other_evidence", data["rows"]),
+    )

@@ -1,0 +1,101 @@
+"""The evidence of each stored finding shows its cause, and the counts of a block agree."""
+
+import re
+from collections import Counter
+from dataclasses import replace
+
+import pytest
+
+from planc_runtime.races.explain.damaged_rows import worst_first
+from planc_runtime.races.explain.remedies import remedy_for
+from planc_runtime.races.explain.results import results_of
+from planc_runtime.races.explain.statement_order import Role, short_steps, whole_steps
+from planc_runtime.races.record.changes import Aspect, Change, Place
+from planc_runtime.races.record.sql_traces import mentions
+from planc_vocabulary.overlaps import Harm
+
+from .corpus import store
+
+BUG = "a_bug_keeps_its_findings_"
+
+
+def alarm_of(name):
+    [conclusion] = store.conclusions(name)
+    return conclusion.findings[0].alarm
+
+
+@pytest.mark.parametrize("name", [each for each in store.names() if "healthy" not in each])
+def test_the_terminal_has_the_damaging_write_of_each_call(name):
+    alarms = [each.alarm for block in store.conclusions(name) for each in block.findings]
+
+    for alarm in filter(lambda each: each.places, alarms):
+        table = worst_first(alarm)[0].table
+        writers = {lane for lane, e in alarm.order if e.changes and mentions(e, [table])}
+        shown = {each.lane for each in short_steps(alarm) if "write" in each.role}
+        assert shown >= writers or worst_first(alarm)[0].aspect is Aspect.SENT
+        marked = [(e.lane, e.role) for e in whole_steps(alarm) if e.role is not None]
+        assert marked == [(each.lane, each.role) for each in short_steps(alarm)]
+
+
+@pytest.mark.parametrize("kind", ["mutex", "charge_twice"])
+def test_a_race_is_a_read_a_hold_and_an_overtaking_write(kind):
+    steps = short_steps(alarm_of(f"{BUG}effects_and_half_writes_{kind}"))
+
+    assert [(each.lane, each.role) for each in steps if each.role][:3] == [
+        (0, Role.READ),
+        (0, Role.DISTURBANCE),
+        (1, Role.OVERTAKING_WRITE),
+    ]
+
+
+def test_a_marked_statement_is_whole_in_the_report():
+    alarm = alarm_of(f"{BUG}effects_and_half_writes_mutex")
+    columns = ", ".join(f"members.column_{number}" for number in range(99))
+    order = [
+        (lane, replace(each, sql=each.sql.replace("select points", f"select {columns}")))
+        for lane, each in alarm.order
+    ]
+
+    [read] = (each for each in whole_steps(replace(alarm, order=order)) if each.role is Role.READ)
+
+    assert read.text.startswith(f"select {columns} from members")
+
+
+def test_a_wrong_row_comes_before_a_counter():
+    alarm = alarm_of(f"{BUG}effects_and_half_writes_mutex")
+    counter, rows = alarm.places[0], Place(Aspect.ADDED, "orders")
+
+    assert worst_first(replace(alarm, kind=Harm.NOT_SERIAL, places=[counter, rows]))[0] == rows
+
+
+def test_a_durable_commit_is_no_remedy_for_a_write_whose_commit_has_lasted():
+    alarm = alarm_of("an_incident_that_breaks_the_job_of_another_write_fails")
+    stored = alarm_of(f"{BUG}effects_and_half_writes_mutex").run.change
+
+    def remedy(change):
+        run = replace(alarm.run, change=change)
+        return remedy_for(replace(alarm, kind=Harm.PARTIAL_WRITE, run=run))
+
+    assert "durable" in remedy(Change())
+    assert "outbox" in remedy(stored)
+
+
+def test_the_trials_left_out_are_those_of_the_table():
+    [conclusion] = store.conclusions(f"{BUG}cache_refilled")
+    *_, (_, claim, _) = results_of(conclusion)
+    table = Counter(each["result"] for each in claim.verdict.data["trial_list"])
+
+    counts = re.findall(r"left out: (\d+) of (\d+) trials", "\n".join(claim.verdict.remarks))
+
+    assert counts == [(str(table["left out"]), str(table.total()))]
+
+
+def test_two_stacks_make_each_remark_once():
+    [conclusion] = store.conclusions(
+        "two_stacks_run_the_trials_of_one_and_find_the_same_postgres.2"
+    )
+    *_, (_, claim, _) = results_of(conclusion)
+    beginnings = [each.partition(":")[0] for each in claim.verdict.remarks]
+
+    assert len(conclusion.accounts) == 2
+    assert beginnings.count("not compared, because they differ between equal runs") == 1
