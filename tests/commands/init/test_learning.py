@@ -438,8 +438,8 @@ def test_one_record_of_a_write_is_unread_when_its_footprint_is_taken(
     basic(person := Person())
     learned(person.exchanges[:2], shop)
 
-    # Four replays have fitted the write and measured it, and the fifth is the first trial.
-    assert "board/5" in unread[-1]
+    # Two replays have fitted the write and measured it, and the third is the first trial.
+    assert "board/3" in unread[-1]
 
 
 @pytest.mark.parametrize("complaint", ["", "sign and mark are too long"])

@@ -6,7 +6,7 @@ another role, is left out.
 """
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 
 from planc.init.binding.nouns import USER
@@ -34,8 +34,8 @@ _Variant = dict[Slot, Origin | Repeat]
 class Fitter:
     """Opens the session of some requests, and finds the writes that succeed twice in it."""
 
-    def __init__(self, replayer: Replayer) -> None:
-        self._replayer, self._bound = replayer, replayer.bound
+    def __init__(self, replayer: Replayer, send_twice: Callable[[Step], Refusal | None]) -> None:
+        self._replayer, self._bound, self._send_twice = replayer, replayer.bound, send_twice
         self._deadline = time.monotonic() + _MAX_SECONDS
         self.writes: list[Step] = []
         """The writes that succeed each time, and that leave a trace which can be sought."""
@@ -150,12 +150,9 @@ class Fitter:
         with ExitStack() as undo:
             for slot, option in variant.items():
                 slot.try_out(option, undo)
-            for _ in range(2):
-                _, refusal = self._replayer.repeat(step)
-                if refusal:
-                    return refusal
-            undo.pop_all()
-        return None
+            if (refusal := self._send_twice(step)) is None:
+                undo.pop_all()
+        return refusal
 
 
 def _variants(step: Step, refusal: Page) -> Iterator[_Variant]:

@@ -30,11 +30,12 @@ _BURST, _BURST_SECONDS, _LISTED_SECONDS = 300, 4.0, 20.0
 class Learner:
     def __init__(self, bound: BoundRequests, send: Send, reach: Reach) -> None:
         self._bound, self._reach, self._replayer = bound, reach, Replayer(bound, send)
-        self._fitter = Fitter(self._replayer)
-        self._fitter.fit()
-        self.learned_load = LearnedLoad(bound, has_cookies=self._replayer.session.had_cookies)
+        self.learned_load = LearnedLoad(bound)
+        self._reaches: dict[int, frozenset[str]] = {}
         self._trials: WriteTrials
-        self._reaches = {each.index: self._reached_by(each) for each in self._fitter.writes}
+        self._fitter = Fitter(self._replayer, self._send_twice)
+        self._fitter.fit()
+        self.learned_load.has_cookies |= self._replayer.session.had_cookies
         self._find_reads()
 
     def _find_reads(self) -> None:
@@ -47,8 +48,8 @@ class Learner:
             and step.answer.status // 100 != 3
         }
         for step in sorted(plain.values(), key=lambda each: each.index)[:_MAX_READS]:
-            if (services := self._reached_by(step)) is not None:
-                self.learned_load.reads[step.index] = services
+            if self._send_twice(step) is None:
+                self.learned_load.reads[step.index] = self._reaches[step.index]
                 earlier = (
                     e for e in self._bound.steps[: step.index] if e.index not in self._bound.account
                 )
@@ -57,20 +58,21 @@ class Learner:
                 if has_rows and all(each.is_read for each in earlier):
                     self.learned_load.filled.add(step.index)
 
-    def _reached_by(self, step: Step) -> frozenset[str] | None:
-        """Return the services that a step reaches twice, or None if it fails."""
+    def _send_twice(self, step: Step) -> Refusal | None:
+        """Unless a step is refused, note its duration and the services that it reaches twice."""
         found = []
         for _ in range(2):
             visit = self._replayer.session.copy()
             refusal = self._replayer.run(visit, self._bound.prerequisites(step))
             reached, began = self._reach(), time.monotonic()
-            if refusal or self._replayer.run(visit, [step.index]):
-                return None
+            if refusal := refusal or self._replayer.run(visit, [step.index]):
+                return refusal
             seconds = time.monotonic() - began
             found.append(reached())
             self.learned_load.has_cookies |= visit.had_cookies
         self.learned_load.slowest = max(self.learned_load.slowest, seconds)
-        return found[0] & found[1]
+        self._reaches[step.index] = found[0] & found[1]
+        return None
 
     def prepare(self, stores: SystemStores, *, has_worker: bool) -> None:
         self._has_worker = has_worker
@@ -104,7 +106,7 @@ class Learner:
                 later = numbers.get(created.number_of, [])
                 sent = [*visits, visit]
                 write.listing = listing_of_change(self._replayer, created, step, sent, later)
-            write.reaches = self._reaches[step.index] or frozenset()
+            write.reaches = self._reaches[step.index]
             # A quota may be used up by now, or a new record no longer on the first page.
             if refusal := refusals.get(step.index) or refusal:
                 advice = " after many writes; raise the limit, if it has one"
