@@ -49,6 +49,8 @@ def recorded_requests(replayed: ReplayedRecording) -> BoundRequests:
     for request in replayed.requests:
         step = request.step
         step.path = request.bound_path
+        # A plan gives a job twice its delay.
+        step.job_delay = max(request.slow_jobs.values(), default=0) / 2
         # Without restores, a recorded plan keeps all texts of a write if it needs several of them.
         has_free_text = any(
             isinstance(slot.origin, MadeUp) and isinstance(slot.proposed, Unique)

@@ -60,10 +60,12 @@ def learned_write(
     shop: ShopWithJobs,
     *,
     has_worker: bool = False,
+    declared: int = 0,
     reached: Callable[[], frozenset[str]] = frozenset,
 ) -> Write:
     basic(person := Person())
     replayed = replayed_from(person.exchanges[:1], sender(Shop()), {})
+    replayed.requests[0].slow_jobs = {"receipts": declared} if declared else {}
     with closing(SystemStores({})) as stores:
         stores._add("application", OpenDatabase(shop.database), None)
         learning = Learner(recorded_requests(replayed), sender(shop), lambda: reached)
@@ -81,6 +83,17 @@ def test_a_late_job_gets_a_check(shop: ShopWithJobs, delay: float, has_worker: b
     marks = learned_write(shop, has_worker=has_worker).footprint.marks
 
     assert {each.table: each.is_late for each in marks} == {"boards": False, "receipts": True}
+
+
+@pytest.mark.parametrize(("declared", "tables"), [(0, ["boards"]), (20, ["boards", "receipts"])])
+def test_a_slow_job_gets_a_check_if_the_recorded_plan_has_seen_it(
+    shop: ShopWithJobs, declared: int, tables: list[str]
+) -> None:
+    shop.delay = 8
+
+    marks = learned_write(shop, has_worker=True, declared=declared).footprint.marks
+
+    assert [each.table for each in marks] == tables
 
 
 def test_a_timer_is_neither_checked_nor_awaited(shop: ShopWithJobs) -> None:

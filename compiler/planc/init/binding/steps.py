@@ -263,6 +263,8 @@ class Step:
     """The fields of a query that belong to the route."""
     is_writing_link: bool = False
     """Whether it is a `GET` that was seen to change data."""
+    job_delay: float = 0.0
+    """The seconds after which its job was seen to come, rounded up, if that job is slow."""
     table: str = ""
     """Where its record was found."""
     recorded_path: str = field(default="", repr=False)

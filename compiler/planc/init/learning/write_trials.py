@@ -37,7 +37,8 @@ class WriteTrials:
         self, replayer: Replayer, steps: Sequence[Step], stores: SystemStores, *, has_worker: bool
     ) -> None:
         self._replayer, self._bound, self._stores = replayer, replayer.bound, stores
-        self._quiet = _WORKER_SECONDS if has_worker else _QUIET_SECONDS
+        usual = _WORKER_SECONDS if has_worker else _QUIET_SECONDS
+        self._quiet = max([usual, *(each.job_delay for each in steps)])
         self._trials = [_Trial(each) for each in steps]
         for trial in self._trials:
             reads = keyed_reads(self._bound, trial.step)
