@@ -46,7 +46,7 @@ def test_five_outputs_of_one_run_agree(project: Path, planc: Planc) -> None:
         text = (reports / name).read_text()
         assert text.count("one was 1") >= 2, name
         assert "it needs real disks" in text
-    # The list has both findings, and the first is then told in full.
+    # The list has both findings, and the first is then reported in full.
     assert done.out.count("one was 1") == 3
     assert "it needs real disks" in done.out
     assert "1 failed, 1 passed, 1 skipped" in done.out

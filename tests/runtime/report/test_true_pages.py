@@ -157,9 +157,9 @@ def test_each_failed_check_is_in_one_finding_which_the_timeline_marks(runs: list
     for run in runs:
         failed = [each for each in run.summary["expectations"] if each["result"] == "failed"]
         shown = run.section.xpath(".//dd[@class='identity']")
-        told = [each.xpath("string(ancestor::dl[1]/..)") for each in shown]
+        reported = [each.xpath("string(ancestor::dl[1]/..)") for each in shown]
         assert 0 < len(shown) <= len(failed)
-        assert all(any(each["line"] in text for text in told) for each in failed)
+        assert all(any(each["line"] in text for text in reported) for each in failed)
         marks = {each["finding"]: each for each in run.timeline["moments"] if "finding" in each}
         if not any(each["run"] for each in failed):
             assert list(marks) == [each.findtext("a") for each in shown]
