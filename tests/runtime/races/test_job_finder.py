@@ -61,6 +61,33 @@ def test_a_job_that_is_too_slow_is_named(service, job, table, visibility):
     assert (list(service.job_finder.unclaimed), entry.late.tables) == ([table], set())
 
 
+@pytest.mark.parametrize("visibility", [SERVER, SQLITE])
+def test_the_rest_of_a_job_that_falls_into_a_read_is_named(service, visibility):
+    service.visibility, finder = visibility, service.job_finder
+    write, read = studied("shop.order"), replace(studied("shop.list"), position=1)
+
+    async def order(*_):
+        return await service.order(insert("events", item="tea"), 2.4)
+
+    async def study():
+        stage = await order()
+        recording = await service.ledger.after_response(stage.contents, stage.sent)
+        await finder.follow(write, recording)
+        finder.note(write, stage, recording)
+        stage = replace(stage, contents=recording.contents)
+        service.clear()
+        count("totals", "sold")(service)
+        finder.note(read, stage, await service.ledger.after_response(stage.contents, stage.sent))
+        await finder.watch_end()
+        assert read.change.tables == {"totals"}
+        finder.give_to_earlier_job(read, {SOLD})
+        await finder.confirm([write], [write, read], order)
+
+    asyncio.run(study())
+
+    assert (read.change.tables, finder.unclaimed) == (set(), {"totals": write})
+
+
 @pytest.mark.parametrize(("delay", "is_tested"), [(25, True), (300, False)])
 def test_a_declared_job_is_awaited_or_missed(service, delay, is_tested):
     line = DeclaredJob("shop.order", "events", 30)

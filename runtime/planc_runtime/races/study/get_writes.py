@@ -3,7 +3,7 @@
 Only an `allow bookkeeping` line keeps such a request a read. A client's session is no record.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.plan.statements.overlaps import CallRule
@@ -20,6 +20,8 @@ from planc_vocabulary.overlaps import BOOKKEEPING
 class GetWrites:
     observer: Observer
     rules: Sequence[CallRule]
+    on_unrepeated: Callable[[StudiedCall, set[Place]], None] = lambda *_: None
+    """It gets the parts that have changed during the first attempt of a read, but not again."""
 
     def records_in(self, read: StudiedCall, change: Change) -> set[Place]:
         """Return the parts of a change that the plan does not allow a read to make."""
@@ -46,8 +48,9 @@ class GetWrites:
                 and (stage := await send_from_home(send_again, read))
             ):
                 # A timer or the job of an earlier call may have run during the first attempt.
-                again = change_between(stage.contents, await self.observer.read())
-                records &= self._parts(again)
+                again = self._parts(change_between(stage.contents, await self.observer.read()))
+                self.on_unrepeated(read, records - again)
+                records &= again
             if records:
                 read.is_writing_get, read.is_read = True, False
             elif read.keeps_books:

@@ -102,6 +102,8 @@ class JobFinder:
     _first_runs: dict[StudiedCall, FirstRun] = field(default_factory=dict)
     _last_write: StudiedCall | None = None
     _after_last_write: list[CommittedChange] = field(default_factory=list)
+    _after_windows: list[tuple[StudiedCall, CommittedChange]] = field(default_factory=list)
+    """The rests of the jobs that have outlasted their windows, each with its write."""
     _has_watched_idle: bool = False
     _watched: set[Place] = field(default_factory=set)
 
@@ -159,6 +161,17 @@ class JobFinder:
         self.polled |= named_in(idle, recording.contents)
         if any(each.is_late for each in recording.changes):
             self.look_closer()
+
+    def give_to_earlier_job(self, read: StudiedCall, parts: Collection[Place]) -> None:
+        """Take from a read what it does not do again, if the job of an earlier write may have.
+
+        It would else pass for the read's bookkeeping, in which a race is no failure.
+        """
+        earlier = [e for e in self._first_runs if e.position < read.position and e.late.places]
+        if earlier and read in self._first_runs:
+            rest = [each for each in self._own_changes(read) if each.part in parts]
+            self._after_windows += ((earlier[-1], each) for each in rest)
+            self._attribute(read, read.late)
 
     @spends(Phase.WATCH)
     async def watch_end(self) -> None:
@@ -309,10 +322,11 @@ class JobFinder:
     def _own_changes(self, entry: StudiedCall) -> list[CommittedChange]:
         """A worker's poll that shares a read with a request does not make that request a job."""
         polls = {kind for kind in self.periodic_writes.idle if kind.sql}
+        foreign = {(each.part, each.time) for _, each in self._after_windows}
         return [
             replace(each, job_kinds=each.job_kinds - polls)
             for each in self._first_runs[entry].recording.changes
-            if not self.periodic_writes.explain(each)
+            if not (self.periodic_writes.explain(each) or (each.part, each.time) in foreign)
         ]
 
     def _first_commits(self, entry: StudiedCall) -> ExpectedCommits:
@@ -448,6 +462,7 @@ class JobFinder:
             for committed in self._own_changes(write):
                 if committed.is_late and committed.part not in parts_of(write.late.places):
                     yield write, committed
+        yield from (each for each in self._after_windows if each[0] in writes)
         if self._last_write is not None:
             for committed in self._after_last_write:
                 if not self.periodic_writes.explain(committed):

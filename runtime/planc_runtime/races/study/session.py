@@ -107,7 +107,7 @@ class RaceSession:
         self.has_left_end = False
         """Whether another start has been prepared since the run in order."""
         self.entries: dict[int, StudiedCall] = {}
-        self._get_writes = GetWrites(observer, block.rules)
+        self._get_writes = GetWrites(observer, block.rules, self.job_finder.give_to_earlier_job)
         self.writes: list[StudiedCall] = []
         self.reads: list[StudiedCall] = []
         self.refused: list[StudiedCall] = []
