@@ -176,9 +176,10 @@ def _operations_of_accounts(summary: ScenarioSummary) -> Iterator[tuple[int, str
     """An account may quote operations that the smallest counterexample does without."""
     for reported in stories_of(summary):
         if (witness := reported.story.witness) and reported.rounds[0].run is None:
+            last_right = witness.last_right
             roles = (
                 (witness.index, "the operation that the failure describes"),
-                (witness.last_right and witness.last_right.index, "the last right answer"),
+                (last_right.index if last_right else None, "the last right answer"),
                 (witness.read_index, "the first wrong answer"),
             )
             check = f"{reported.story.line}: {reported.story.promise}"

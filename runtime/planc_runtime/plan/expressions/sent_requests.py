@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from copy import copy
-from typing import Any
+from typing import Any, cast
 from urllib.parse import urlsplit
 
 from planc_runtime.history.operation import Operation
@@ -58,10 +58,15 @@ class SentRequests(Sequence[Any], Requests):  # type: ignore[misc, metaclass]
         return _Record(self._client, found, self._origin)
 
     def column(self, name: str) -> list[Any]:
+        def fields(requests: Sequence[Any]) -> list[Any]:
+            return [field_of(each, name) for each in requests]
+
+        # Type checkers cannot follow the two bases of this class.
+        requests = cast(Sequence[Any], self)
         if self._columns is None:
-            return super().column(name)
+            return fields(requests)
         earlier = self._columns[type(name), name, self._client, self._origin]
-        return earlier.results(self, lambda new: [field_of(each, name) for each in new]).copy()
+        return earlier.results(requests, fields).copy()
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, list) and len(self) == len(other) and list(self) == list(other)
