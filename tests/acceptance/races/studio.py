@@ -66,7 +66,7 @@ def play(video):
         if BUGGY:
             sql("update videos set title = ?, views = ? where id = ?", title, views + 1, video)
         else:
-            sql("update videos set views = ? where id = ?", views + 1, video)
+            sql("update videos set views = views + 1 where id = ?", video)
 
 
 def beat():

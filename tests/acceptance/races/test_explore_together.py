@@ -169,7 +169,7 @@ def test_a_finding_shows_its_statements_and_its_replay_passes_on_the_fix(tmp_pat
     assert "A, then B: seats = 49" in text
     assert "now:       seats = 50" in text
     report = (tmp_path / "reports/office/index.html").read_text()
-    assert "<td>update shows set hall" in report
+    assert "<code>update shows set hall" in report
     assert races(explore(tmp_path, "buggy", block, "mariadb", arguments=replay))
     assert explore(tmp_path, "", block, "mariadb", arguments=replay).verdict == "passed"
 

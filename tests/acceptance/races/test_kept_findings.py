@@ -140,5 +140,5 @@ def test_an_application_keeps_the_races_and_bugs_of_its_manifest(variant, tmp_pa
 
     for row in measure(variant, tmp_path, CACHE):
         assert row.is_expected, row.cells
-        for trials in tmp_path.glob("**/scenarios/*/trials.jsonl"):
-            rechecked(trials.parent)
+    for trials in sorted(tmp_path.glob("**/scenarios/*/trials.jsonl")):
+        rechecked(trials.parent)
