@@ -31,6 +31,8 @@ def measure(seed: int, count: int) -> int:
     for file, index, line in Random(seed).sample(conditions, count):
         command = [sys.executable, __file__, str(file), str(index)]
         status = subprocess.run(command, cwd=ROOT, capture_output=True).returncode
+        if status not in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED):
+            raise SystemExit(f"{file.name}:{line}: the negation was not tested (status {status})")
         noticed += (is_noticed := status == pytest.ExitCode.TESTS_FAILED)
         print(f"{file.name}:{line}: {'noticed' if is_noticed else 'missed'}", flush=True)
     print(f"{noticed} of {count} noticed, drawn from {len(conditions)} conditions")
@@ -38,17 +40,21 @@ def measure(seed: int, count: int) -> int:
 
 
 def run_negated(file: str, index: int) -> int:
-    get_code = SourceFileLoader.get_code
+    get_code, negated = SourceFileLoader.get_code, list[str]()
 
     def get_negated_code(loader: SourceFileLoader, name: str) -> object:
         if loader.path != file:
             return get_code(loader, name)
         condition = conditions_in(tree := ast.parse(Path(file).read_text()))[index]
+        negated.append(name)
         condition.test = ast.UnaryOp(ast.Not(), condition.test)
         return compile(ast.fix_missing_locations(tree), file, "exec")
 
     SourceFileLoader.get_code = get_negated_code
-    return pytest.main(["-x", "-q", "--timeout=60", "-p", "no:cacheprovider", "-m", "unit", *TESTS])
+    # To rewrite assertions, pytest would load the runtime with a loader of its own.
+    options = ["-x", "-q", "--assert=plain", "--timeout=60", "-p", "no:cacheprovider", "-m", "unit"]
+    status = pytest.main([*options, *TESTS])
+    return status if negated else pytest.ExitCode.INTERNAL_ERROR
 
 
 if __name__ == "__main__":
