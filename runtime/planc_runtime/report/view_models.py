@@ -139,12 +139,9 @@ class ScenarioView:
                 return each
         return None
 
-    def has_story_of(self, expectation: ExpectationSummary) -> bool:
-        """Return whether the top of the scenario reports a result with all that it measured."""
-        return any(
-            each.rounds[0] is expectation and each.story.measured == expectation.measured
-            for each in self.stories
-        )
+    def draws_race(self, expectation: ExpectationSummary) -> bool:
+        """Return whether a result is a race whose picture is at the top of the scenario."""
+        return _is_drawn_race(expectation, self.stories)
 
 
 @dataclass(frozen=True)

@@ -18,7 +18,7 @@ from planc_vocabulary.phrases import shorten
 
 _LINE = 61
 """What a terminal leaves for a statement. An UPDATE gets more, since its values show the harm."""
-_SHOWN_STATEMENTS, STORED_STATEMENTS, _MARKED_TABLES = 6, 200, 2
+_SHOWN_STATEMENTS, _STORED_STATEMENTS, _MARKED_TABLES = 6, 200, 2
 _COLUMN_LIST = re.compile(r"(?is)(?<=^select ).{24,}?(?= from )")
 _COMMENT = re.compile(r"(?ms)^[ \t]*--[^\n]*|/\*.*?\*/")
 _QUOTING = re.compile(r"""('[^']*')|["`]\w+["`]\.|["`]""")
@@ -59,7 +59,7 @@ class Step(NamedTuple):
 def whole_steps(alarm: Alarm) -> list[Step]:
     """Return the steps for the report, in which those with a role have their whole text."""
     roles = _roles(alarm)
-    stored = sorted({*range(len(alarm.order))[:STORED_STATEMENTS], *roles})
+    stored = sorted({*range(len(alarm.order))[:_STORED_STATEMENTS], *roles})
     return [*_steps(alarm, at, roles.get(at), is_whole=True) for at in stored]
 
 
@@ -125,7 +125,7 @@ def _causes(alarm: Alarm) -> dict[int, Role]:
     failed = [*[at for at, e in _in_lane(alarm, lane) if e.has_failed][:1] for lane in lanes]
     places = [e for e in (*worst_first(alarm), *alarm.counterparts) if e.aspect is not Aspect.SENT]
     damaged = list(dict.fromkeys(each.table for each in places))[:_MARKED_TABLES]
-    # A check may have read another table than the one that shows the harm, if any does.
+    # The held read may concern another table: a check of `stock` can cause a duplicate in `orders`.
     checks = (
         each for at, (_, each) in enumerate(alarm.order) if each == alarm.held or at in failed
     )

@@ -18,7 +18,7 @@ _HEADERS = ("content-type", "location")
 
 @dataclass(frozen=True, slots=True)
 class RequestText:
-    """It appears in for the function that formats the request of a live reply."""
+    """A live reply has a function that formats its request. A stored one has this instead."""
 
     text: str
 
