@@ -14,7 +14,7 @@ from hypothesis.internal.constants_ast import Constants
 
 from planc_host.platform_support import host_system
 from planc_host.startup_tuning import postpone_collections, resume_collections
-from support import host_overload, portable_tests, selection, shared_modules, timeouts
+from support import cpu_waits, host_overload, portable_tests, selection, shared_modules, timeouts
 from support.launch import plugin as launch_plugin
 lazy from planc_runtime.report.html import compile_templates
 
@@ -50,6 +50,7 @@ OURS_ALONE = (
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
     pluginmanager.register(selection)
     pluginmanager.register(launch_plugin)
+    pluginmanager.register(cpu_waits)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -149,7 +149,7 @@ def with_server(test: Callable[..., Awaitable[None]]) -> Callable[..., None]:
     @functools.wraps(test)
     def run(**fixtures: Any) -> None:
         async def main() -> None:
-            async with fake_kubernetes() as (server, client), asyncio.timeout(60):
+            async with fake_kubernetes() as (server, client):
                 await test(server, client, **fixtures)
 
         asyncio.run(main())

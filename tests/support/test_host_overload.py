@@ -50,7 +50,6 @@ def test_other_failures_are_not_repeated(tmp_path):
         *options,
         cwd=tmp_path,
         env={"PYTHONPATH": str(Path(__file__).parents[1]), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
-        timeout=120,
     ).stdout
 
     failed = [line.split()[1] for line in output.splitlines() if line.startswith("FAILED")]

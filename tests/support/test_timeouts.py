@@ -48,7 +48,6 @@ def test_a_hang_always_fails(tmp_path: Path) -> None:
         "--tb=line",
         cwd=tmp_path,
         env={"PYTHONPATH": str(Path(__file__).parents[1]), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
-        timeout=60,
     )
 
     assert "3 failed" in done.stdout, done.stdout + done.stderr

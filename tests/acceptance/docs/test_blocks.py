@@ -119,7 +119,6 @@ def test_ci_configurations_are_valid(block: Block, tmp_path: Path) -> None:
     subprocess.run(
         [sys.executable, "-m", "check_jsonschema", "--builtin-schema", schema, str(file)],
         check=True,
-        timeout=60,
     )
 
 

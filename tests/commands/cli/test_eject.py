@@ -37,7 +37,7 @@ def started(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, planc: Planc) -> Pa
 def run_pytest(*arguments: str) -> subprocess.CompletedProcess[str]:
     """Run pytest where the compiler cannot be imported."""
     command = [sys.executable, "-c", WITHOUT_PLANC, "-p", "no:planc_files", *arguments]
-    return subprocess.run(command, capture_output=True, text=True, timeout=120)
+    return subprocess.run(command, capture_output=True, text=True)
 
 
 @pytest.mark.process

@@ -32,7 +32,7 @@ def run(folder, source, every="1000"):
     env = {"PYTHONPATH": STARTUP, "PLANC_COVERAGE": file, "PLANC_COVERAGE_EVERY": every}
     env["PLANC_COVERAGE_SAVERS"] = folder / SAVERS
     (script := folder / "service.py").write_text(PRELUDE + source)
-    ended = subprocess.run([sys.executable, script], cwd=folder, env=env, timeout=120)
+    ended = subprocess.run([sys.executable, script], cwd=folder, env=env)
     lines = set()
     for each in folder.glob("data.*"):
         data = coverage.CoverageData(str(each))

@@ -97,7 +97,6 @@ def test_the_same_seed_gives_the_same_bytes_whatever_the_hash_seed(project: Any)
             [sys.executable, "-c", code, str(path), seed, str(reports)],
             env={**os.environ, "PYTHONHASHSEED": hash_seed},
             check=True,
-            timeout=120,
         )
         folder = reports / "demo" / "tiny" / "scenarios" / "t"
         return (folder / "events.jsonl").read_bytes(), (folder / "history.jsonl").read_bytes()

@@ -198,7 +198,6 @@ def test_planc_and_kubectl_treat_a_plugin_alike(set_up, server, tmp_path, case) 
                 stdin=terminal if case.terminal else subprocess.DEVNULL,
                 capture_output=True,
                 text=True,
-                timeout=120,
             )
         seen.append((calls(tmp_path)[:1], set(server.identities), case.shown in ended.stderr))
         server.identities.clear()

@@ -62,7 +62,6 @@ def pytest_in(tmp_path: Path) -> Run:
             "generated",
             cwd=tmp_path,
             input=typed,
-            timeout=120,
         )
         assert done.returncode == code, done.stdout + done.stderr
         return done
@@ -213,6 +212,5 @@ def test_importing_a_module_loads_neither_engine_nor_libraries(tmp_path: Path) -
         capture_output=True,
         text=True,
         check=True,
-        timeout=60,
     )
     assert done.stdout.strip() == "[]"

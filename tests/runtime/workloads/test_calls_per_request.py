@@ -65,6 +65,8 @@ def test_the_calls_for_each_request_are_bounded(
     ticks = itertools.count(step=1e-6)
     clocks = SimpleNamespace(monotonic=lambda: next(ticks), process_time=time.process_time)
     monkeypatch.setattr("benchmarks.load.time", clocks)
+    # The clock that the tests give to a loop makes calls of its own.
+    monkeypatch.setattr(asyncio.SelectorEventLoop, "time", asyncio.BaseEventLoop.time)
     calls = calls_per_unit(lambda size: asyncio.run(requests(over, size, rate)), 2000, 6000)
     assert calls.total() <= most, str(calls.most_common())
     # The client and the server each need one of both.

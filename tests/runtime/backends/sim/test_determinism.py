@@ -22,9 +22,7 @@ def run(scenario: str, folder: Path, hash_seed: int, seed: int = 7) -> str:
     """Run a scenario in a fresh interpreter; returns what it reports."""
     environment = {**os.environ, "PYTHONHASHSEED": str(hash_seed)}
     command = [sys.executable, str(SCENARIOS / scenario), str(folder), str(seed)]
-    done = subprocess.run(
-        command, env=environment, capture_output=True, text=True, timeout=120, check=False
-    )
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     assert done.stderr == ""
     return done.stdout

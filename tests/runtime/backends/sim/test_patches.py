@@ -43,7 +43,7 @@ def everything() -> dict[tuple[str, str], Any]:
         (holder.__name__, name): value
         for holder in holders
         for name, value in vars(holder).items()
-        if not name.startswith("__") and name not in ("_node", "tzname")
+        if not name.startswith("__") and name not in ("_node", "_sha512", "tzname")
     }
 
 
