@@ -78,8 +78,15 @@ class StackProject:
     """Whether the updated plan differs from the one that was learned."""
     has_broken_lines: bool = False
     """Whether a line of the updated plan fails without faults."""
+    missing_services: list[str] = field(default_factory=list)
+    """A warning for each service that the recording has called in vain."""
     report: list[str] = field(default_factory=list)
     """What a recording has changed in the plan that exists."""
+
+    @property
+    def has_problems(self) -> bool:
+        """Whether a plan is saved that must be edited before it tests what was recorded."""
+        return self.has_broken_lines or bool(self.missing_services)
 
     @property
     def use(self) -> str:

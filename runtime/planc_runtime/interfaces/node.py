@@ -5,7 +5,7 @@ launch.
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from enum import StrEnum
@@ -150,9 +150,19 @@ class Sandbox:
 
     project: Path
     localhost: Mapping[int, str] = field(default_factory=dict)
-    """The node to which each TCP port of its localhost leads."""
+    """The node to which each TCP port of the clusters that it depends on leads."""
     withheld: str | None = field(default=None, compare=False)
     """The name of the store with the changes of the scenario's builds."""
+    neighbours: Mapping[str, Collection[int]] = field(default_factory=dict)
+    """The other hosts that share its localhost, with the ports that only they declare."""
+
+    @property
+    def routes(self) -> dict[int, str]:
+        """The host to which each declared port leads. A dependency has precedence."""
+        routes = dict(self.localhost)
+        for host, ports in self.neighbours.items():
+            routes = dict.fromkeys(ports, host) | routes
+        return routes
 
 
 @dataclass(frozen=True, slots=True)

@@ -39,7 +39,7 @@ class HoldServer:
     callers: CallerHosts
     runner: StatementRunner
     certificates: Certificates
-    table_requests: Mapping[str, Callable[..., Awaitable[object]]]
+    init_requests: Mapping[str, Callable[..., Awaitable[object]]]
     _tunnel: Tunnel = field(init=False)
     _blocks: FaultBlocks = field(init=False)
 
@@ -102,7 +102,7 @@ class HoldServer:
 
     async def _answer(self, requests: asyncio.Queue[Message], feed: NodeFeed) -> None:
         methods: dict[str, Callable[..., Awaitable[object]]] = {
-            **self.table_requests,
+            **self.init_requests,
             "execute": self.runner.execute,
             "enter": self._blocks.enter,
             "leave": self._blocks.leave,

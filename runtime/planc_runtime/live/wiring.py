@@ -9,6 +9,7 @@ from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements
+from planc_runtime.live.connections import Connections
 from planc_runtime.live.server import HoldServer
 from planc_runtime.live.statement_runner import StatementRunner
 from planc_runtime.races.study.table_states import TableStates
@@ -36,6 +37,7 @@ def build_hold(
     )
     exits, callers = monitoring.exits, requests.callers
     tables = TableStates(requests.client_factory, statements.waiter)
+    of_init = tables.requests | Connections(topology).requests
     return HoldServer(
-        config, topology, recorder, exits, callers, runner, requests.certificates, tables.requests
+        config, topology, recorder, exits, callers, runner, requests.certificates, of_init
     ).hold

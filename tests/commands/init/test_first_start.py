@@ -39,7 +39,7 @@ def test_the_service_is_awaited_although_a_worker_answers_first(tmp_path, monkey
     pauses = []
     clock = SimpleNamespace(monotonic=lambda: sum(pauses), sleep=pauses.append)
     addresses = {"web": "a", "worker": "b"}
-    networks = Mock(addresses=addresses, ages=lambda: addresses)
+    networks = Mock(addresses=addresses, ages=lambda: addresses, cpu_seconds=dict)
     networks.ports = lambda name: [9100] if name == "worker" else [8000] * (sum(pauses) > 40)
     monkeypatch.setattr(first_start, "time", clock)
     monkeypatch.setattr(first_start, "NodeNetworks", lambda _: networks)
@@ -54,3 +54,27 @@ def test_the_service_is_awaited_although_a_worker_answers_first(tmp_path, monkey
     assert first_start.observe(str(file), [], [])
 
     assert first_start.main_port(pickle.loads(file.read_bytes())).number == 8000
+
+
+@pytest.mark.parametrize(("loads_for", "ports"), [(8, [9100]), (0, [])])
+def test_a_further_command_is_awaited_while_it_loads(tmp_path, monkeypatch, loads_for, ports):
+    pauses = []
+    clock = SimpleNamespace(monotonic=lambda: sum(pauses), sleep=pauses.append)
+    addresses = {"web": "a", "worker": "b"}
+    networks = Mock(addresses=addresses, ages=lambda: addresses)
+    networks.ports = lambda name: [8000] if name == "web" else ports * (sum(pauses) > loads_for)
+    networks.cpu_seconds = lambda: {"worker": min(sum(pauses), loads_for)}
+    monkeypatch.setattr(first_start, "time", clock)
+    monkeypatch.setattr(first_start, "NodeNetworks", lambda _: networks)
+    monkeypatch.setattr(
+        first_start,
+        "probed",
+        lambda _, entry_point: (first_start.OpenPort(entry_point.port, "/", 200), True),
+    )
+    file = tmp_path / "order"
+    file.write_bytes(pickle.dumps(first_start.PortSearch(["web", "worker"], False)))
+
+    assert first_start.observe(str(file), [], [])
+
+    assert [each.number for each in pickle.loads(file.read_bytes())["worker"]] == ports
+    assert sum(pauses) < loads_for + 2

@@ -55,6 +55,22 @@ def listen_again(address):
     listen([address], 3000)
 
 
+def open_port(port):
+    listen(["127.0.0.1"], int(port))
+    return "open"
+
+
+def ask_name(port):
+    """Return the name of the server at which a new connection to localhost arrives."""
+    with socket.create_connection(("localhost", int(port)), timeout=60) as connection:
+        connection.sendall(b"name\n")
+        return connection.recv(100).decode().strip()
+
+
+def name(_):
+    return os.environ["NAME"]
+
+
 def listen(addresses, port):
     listeners = [bind(each) for each in addresses]
     for listener, address in listeners:

@@ -194,6 +194,34 @@ def test_a_disk_fault_never_passes_without_reaching_the_data(project, file, faul
     assert summary.verdict == verdict, summary.because
 
 
+def test_services_share_a_localhost_but_each_keeps_its_own_ports(project):
+    shutil.copy(APP, "app.py")
+    name = 'env NAME = "{node.name}"'
+    declarations = [
+        server("web", "127.0.0.1", "sandbox", name),
+        server("provider", "127.0.0.1", "sandbox", name, port=3001),
+        "cluster webs { nodes 2 of web as w }\ncluster providers { nodes 1 of provider as p }\n",
+    ]
+    steps = [
+        says("w2", "ask_name 3001", "p"),
+        says("p", "ask_name 3000", "w1"),
+        says("w2", "ask_name 3000", "w2"),
+        says("w1", "ask_name 4000", "Connection refused"),
+        says("p", "open_port 4000", "open"),
+        'eventually within 60s call app.say("ask_name 4000") on w1 has value == "p"',
+        says("w1", "open_port 4000", "open"),
+        'eventually within 60s call app.say("ask_name 4000") on w1 has value == "w1"',
+        says("w2", "ask_name 4000", "p"),
+        says("p", "ask_name 4000", "p"),
+        "crash p",
+        says("w2", "ask_name 3001", "Connection refused"),
+    ]
+
+    summary = project.run("".join([CLIENT, *declarations]), "\n".join(steps), "local")
+
+    assert summary.verdict == "passed", summary.because
+
+
 def test_a_held_cluster_is_sandboxed_and_measured(project):
     shutil.copy(APP, "app.py")
     Path("plans/p.plan").write_text(f'library "p"\n{CLIENT}{WEB}{ONE}')

@@ -91,7 +91,7 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
         print(f"note: {more}")
     is_default = project.config.backend == BACKEND
     suggest_runs(folder, "" if is_default else f" {shlex.join(writer.plans)} --on {BACKEND}")
-    return FINDINGS if project.has_broken_lines else CLEAN
+    return FINDINGS if project.has_problems else CLEAN
 
 
 def _other_options(root: Path, options: StartOptions) -> str:

@@ -89,7 +89,7 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
     if offer:
         print(f"\n{offer}; to test your service without containers:")
         print(f"  {command_route.command_line(folder, proposal, given)}")
-    return FINDINGS if project.has_broken_lines else CLEAN
+    return FINDINGS if project.has_problems else CLEAN
 
 
 def _obstacle(root: Path, project: StackProject, remedies: Sequence[str]) -> str:

@@ -14,6 +14,7 @@ from planc.init.printing.merging.plan_items import NotMerged
 from planc.init.printing.plan_files import PlanFiles
 from planc.init.printing.verdict_gaps import NO_WRITE
 from planc.init.project_files import StackProject, complete_replays, observe_project
+from planc.init.recorded_plan.missing_services import MissingServices
 from planc.init.recorded_plan.plan_printer import RecordedPlan
 from planc.init.recorded_plan.session import RecordedPlanSession
 from planc.init.recorded_plan_files import RecordedPlanFiles, load_path
@@ -58,6 +59,10 @@ class PlanWriter:
                 f"{self.plans[0]} is saved, but not the second plan that it needs: {error}",
                 "fix that, and run the command again",
             ) from error
+        finally:
+            # They come last, so that the output of a load does not bury them.
+            for each in self._project.missing_services:
+                print(f"warning: {printable(each)}")
 
     def _from_recording(self, session: RecordedPlanSession, *, with_load: bool) -> bool:
         if (plan := self._recorded_plan(session)) is None:
@@ -71,7 +76,9 @@ class PlanWriter:
             print_notes(plan.replayed.notes)
             raise NotObserved("no request of the recording has succeeded")
         files = self._save_recorded_plan(
-            plan, may_take_main=plan.replayed.stores.has_tables and not self._main_must_stay
+            plan,
+            session,
+            may_take_main=plan.replayed.stores.has_tables and not self._main_must_stay,
         )
         path = load_path(self._root, self._main)
         if with_load or plan.blind_spot or (self._root / path).exists():
@@ -92,7 +99,7 @@ class PlanWriter:
             session = RecordedPlanSession(self._root, Source(), announce)
             session.recording, guesses.notes = guesses, []
             if (plan := self._recorded_plan(session)) and plan.replayed.stores.has_tables:
-                self._save_recorded_plan(plan, may_take_main=False)
+                self._save_recorded_plan(plan, session, may_take_main=False)
 
     def _recorded_plan(self, session: RecordedPlanSession) -> RecordedPlan | None:
         project = self._project
@@ -112,8 +119,13 @@ class PlanWriter:
         except Unprintable as error:
             raise NotObserved(f"a plan cannot express a request: {error}") from error
 
-    def _save_recorded_plan(self, plan: RecordedPlan, *, may_take_main: bool) -> RecordedPlanFiles:
+    def _save_recorded_plan(
+        self, plan: RecordedPlan, session: RecordedPlanSession, *, may_take_main: bool
+    ) -> RecordedPlanFiles:
         project, replayed = self._project, plan.replayed
+        assert session.recording is not None
+        missing = plan.missing_services(session.failed_calls, session.recording)
+        library = self._add_mocks(plan, missing)
         project.plan_path, text = self._main, plan.text(project.use)
         files = RecordedPlanFiles(self._root, project, text, may_take_main=may_take_main)
         project.files.pop(self._main, None)
@@ -124,11 +136,28 @@ class PlanWriter:
         for line in plan.summary():
             print(printable(line))
         print_notes(
-            [*project.left_out.values(), *replayed.notes, *replayed.stores.unread, *files.notes]
+            [
+                *project.left_out.values(),
+                *replayed.notes,
+                *replayed.stores.unread,
+                *missing.notes,
+                *files.notes,
+            ]
         )
+        project.missing_services += missing.warnings({**library, files.path: text})
         keep_secrets(self._root, project, text, plan.variables, replayed.bound.steps)
         self._conclude()
         return files
+
+    def _add_mocks(self, plan: RecordedPlan, missing: MissingServices) -> dict[str, str]:
+        """Prefer the library, whose mocks also run in the next recording. Return that library."""
+        if self._service is None:
+            plan.mock_lines = missing.mock_lines("")
+            return {}
+        lines = missing.mock_lines(self._service.library_text())
+        if lines and not self._service.append_to_library(lines):
+            plan.mock_lines = lines
+        return {self._service.library: self._service.library_text()}
 
     def _accept_loaded_writes(self, plan: RecordedPlan, files: RecordedPlanFiles) -> None:
         project = self._project

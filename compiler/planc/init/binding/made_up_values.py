@@ -14,6 +14,7 @@ from typing import Any
 
 from planc.init.recording.survey.request_templates import DIGITS
 
+MADE_UP_HOST = "example.com"
 _ESCAPE = re.compile(r"\\u[0-9a-fA-F]{4}|\\.?|&#?\w+;|%[0-9A-F]{2}|[\udc80-\udcff]")
 _PART = re.compile(
     r"(?P<syntax>https?://|</?\w+|(?<=\s)[\w-]+=(?=[\"'])|\.[a-z]{2,4}$)"
@@ -59,7 +60,7 @@ class MadeUpValues:
         return _with_check_digit(text[:2] + result[2:-1]) if _CARD.fullmatch(text) else result
 
     def _part(self, found: re.Match[str]) -> str:
-        return found["syntax"] or ("example.com" if found["host"] else self._word(found[0]))
+        return found["syntax"] or (MADE_UP_HOST if found["host"] else self._word(found[0]))
 
     def _word(self, word: str) -> str:
         key = word.lower()

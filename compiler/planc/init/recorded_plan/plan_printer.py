@@ -11,10 +11,13 @@ from planc.init.binding.credentials import LONG
 from planc.init.binding.shapes import is_trivial
 from planc.init.binding.steps import Fixed, MadeUp, Step
 from planc.init.recorded_plan.call_printer import CallPrinter
+from planc.init.recorded_plan.missing_services import FailedCalls, MissingServices
 from planc.init.recorded_plan.race_incidents import race_statements
 from planc.init.recorded_plan.reach import reach_of
 from planc.init.recorded_plan.read_effects import changed_tables, only_keeps_books
 from planc.init.recorded_plan.replayed_recording import Purpose, ReplayedRecording, ReplayedRequest
+from planc.init.recording.exchanges import Recording
+from planc.init.recording.survey.api_discovery import is_database
 from planc.init.starting.stack_facts import has_containers, long_running
 from planc.init.starting.stack_names import StackNames
 from planc.syntax.printer import comment, literal
@@ -71,6 +74,21 @@ class RecordedPlan:
         self.blind_spot = self._find_blind_spot()
         """Why the trials cannot judge the whole stack, so that it needs a load. It may be empty."""
         self._exemptions = self._find_exemptions()
+        self.mock_lines: Sequence[str] = ()
+        """The mocks for `missing_services`, unless a library has them."""
+
+    def missing_services(self, calls: FailedCalls, recording: Recording) -> MissingServices:
+        """A database that looks for its updates does no work for a write."""
+        databases = {plan_name(e.name) for e in self._stack.services.values() if is_database(e)}
+        ignored = databases.union(self._reach.unreached).difference(self._entry_points)
+        return MissingServices(
+            calls,
+            recording,
+            self.replayed,
+            self._names,
+            ignored,
+            has_containers=has_containers(self._stack),
+        )
 
     def _find_blind_spot(self) -> str:
         stores = self.replayed.stores
@@ -189,6 +207,7 @@ class RecordedPlan:
         for job in dict.fromkeys([*self._jobs, *self._exited]):
             lines.append(comment(f"Delete this if {job} is not meant to exit."))
             lines += [f"extend {self._names.group(job)} {{", "job", "}", ""]
+        lines += self.mock_lines
         lines += (line for client in self._printer.clients.values() for line in client.lines())
         with suppress(NotFormatted):  # The compiler says better what is wrong.
             return format_source("\n".join(lines))

@@ -49,6 +49,18 @@ class Stores:
     """The services that have an open port."""
 
 
+class Refused(NamedTuple):
+    """A place that a service has tried to reach in vain; see `FailedConnection`."""
+
+    service: str
+    host: str
+    port: int
+    variables: tuple[str, ...] = ()
+    """The service's variables that have the address."""
+    was_late: bool = False
+    """Whether it has accepted a connection after the recording."""
+
+
 class NotRestored(Exception):
     """The tables cannot be brought back to an earlier state."""
 
@@ -121,3 +133,19 @@ class RunningStack:
             listeners=[names[each] for each in network["listeners"]],
             **found,
         )
+
+    def watch_connections(self) -> bool:
+        """Return whether `refused` can see them on this host."""
+        return bool(self._cluster.ask("watch_connections"))
+
+    def refused(self) -> list[Refused]:
+        services = {node["host"]: service_of(node) for node in self._cluster.nodes}
+        failures = self._cluster.ask("describe_failed_connections")
+        return [
+            Refused(services[client], services.get(host, host), port, tuple(variables))
+            for client, host, port, variables in failures
+        ]
+
+    def missing_routes(self) -> dict[str, list[str]]:
+        """Return the requests for which each mock has had no route."""
+        return dict(self._cluster.ask("describe_missing_routes"))

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
+from planc.init.recorded_plan.missing_services import FailedCalls
 from planc.init.recorded_plan.replayed_recording import ReplayedRecording
 from planc.init.recorded_plan.replays import replay_recording
 from planc.init.recorded_plan.running_stack import NotRestored, RunningStack
@@ -25,6 +26,7 @@ class RecordedPlanSession:
         self.replayed: ReplayedRecording | None = None
         self.jobs: list[str] = []
         """The services that have exited by themselves."""
+        self.failed_calls = FailedCalls()
         self.next_start = "with fresh data"
         """Why the stack must be started, or an empty string once the replays are complete."""
         self._may_restore = True
@@ -37,6 +39,8 @@ class RecordedPlanSession:
         may_restore = self._may_restore and stores.has_tables and not stores.restore_obstacle
         self.recording = self.recording or self._source.existing(stack)
         is_unused = self.recording is not None
+        # Services refuse each other while they start, so the watch begins only now.
+        self.failed_calls.is_watched = running.watch_connections()
         if self.recording is None:
             command = self._source.command
             self.recording = record(
@@ -45,6 +49,7 @@ class RecordedPlanSession:
         self._may_restore, self.next_start = False, ""
         if not self.recording.exchanges:
             return
+        while_recording = running.refused()
         if may_restore:
             running.stores()  # The recording may have created a database.
             with suppress(NotRestored):
@@ -55,6 +60,8 @@ class RecordedPlanSession:
             self._tell(self.recording, running, None)
         if self.replayed is None:
             self.next_start = "again, because its data cannot be restored"
+        # The job of a write may call a service only after the recording, or in a replay.
+        self.failed_calls.add(while_recording, running.refused(), running.missing_routes())
         if has_containers(stack):
             nodes = {service: first_node(cluster, service) for service in long_running(stack)}
             self.jobs = [service for service, node in nodes.items() if node and not node["is_up"]]

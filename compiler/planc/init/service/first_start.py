@@ -30,6 +30,8 @@ _SETTLES_WITHIN = 5.0
 _DAEMON_OPENS_WITHIN = 2.0
 _IDLE_WITHIN, _IDLE_CPU = 10.0, 0.2
 """A command is idle if the first number of seconds costs it less CPU time than the second."""
+_STARTED_AFTER, _STARTING_CPU = 1.0, 0.05
+"""The same for a further command, whose start has then ended."""
 _DEBUGGER_PORTS = (5005, 5678, 9229)
 _POLL_SECONDS = 0.25
 _MAX_PORTS = 3
@@ -73,6 +75,23 @@ class _Activity:
         return time.monotonic() > self._since + _IDLE_WITHIN
 
 
+class _Starts:
+    """A further command without a port is a worker only once it has stopped loading its code."""
+
+    def __init__(self, networks: NodeNetworks, services: Sequence[str]) -> None:
+        self._networks = networks
+        self._busy = dict.fromkeys(services, (time.monotonic(), 0.0))
+        """When each was last seen to work, with its CPU time then."""
+
+    def may_open_port(self) -> bool:
+        now, used = time.monotonic(), self._networks.cpu_seconds()
+        for name, (_, cpu) in self._busy.items():
+            if abs(used.get(name, cpu) - cpu) > _STARTING_CPU:
+                self._busy[name] = now, used[name]
+        portless = (name for name in self._busy if not self._networks.ports(name))
+        return any(now < self._busy[name][0] + _STARTED_AFTER for name in portless)
+
+
 def observe(search_file: str, *groups: Any) -> bool:
     """Replace a pickled `PortSearch` with the ports of each service, the likeliest first.
 
@@ -84,6 +103,7 @@ def observe(search_file: str, *groups: Any) -> bool:
     settled: set[EntryPoint] = set()
     with closing(NodeNetworks(running_nodes(services, groups))) as networks:
         addresses, activity = networks.addresses, _Activity(networks)
+        others = _Starts(networks, services[1:])
         while time.monotonic() < deadline:
             networks.sample()
             entry_points = {
@@ -102,10 +122,11 @@ def observe(search_file: str, *groups: Any) -> bool:
             }
             # The first command is the service. A worker may offer its metrics long before that.
             own = _ports_of(services[0], answers)
-            if entry_points <= settled and any(each.is_success for each in own):
+            is_settled = not others.may_open_port() and entry_points <= settled
+            if is_settled and any(each.is_success for each in own):
                 break
             if any(each.path or each.number < FIRST_RANDOM_PORT for each in own):
-                seconds = _SETTLES_WITHIN * (1 if entry_points <= settled else 4)
+                seconds = _SETTLES_WITHIN * (1 if is_settled else 4)
                 deadline = min(deadline, time.monotonic() + seconds)
             if not (entry_points or is_last_attempt) and activity.only_listens():
                 break

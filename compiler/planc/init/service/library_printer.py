@@ -36,7 +36,9 @@ class StartLibrary:
         for name, command in zip(self.names, self.options.commands, strict=True):
             needed = [each.service for each in databases]
             if name != self.names[0]:
-                needed.append(self.names[0])
+                # The service may not be ready before it has reached the server of this command.
+                is_server = self.ports is not None and bool(self.ports.get(name))
+                needed.append(self.names[0] + " started" * is_server)
             lines += ["", f"service {name}_process {{", *self._service(name, command), "}"]
             lines += ["", f"cluster {name} {{", f"nodes 1 of {name}_process as {name}"]
             lines += [f"depends on {', '.join(needed)}", "}"] if needed else ["}"]

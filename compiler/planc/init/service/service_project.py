@@ -29,6 +29,7 @@ from planc.init.service.wiring import wire
 from planc.init.starting.stack_session import NotObserved, StackSessions, python_step
 from planc.live.held_cluster import HeldCluster
 from planc.live.statement_compiler import CompileError
+from planc.tools.format import format_source
 from planc_formats.compose.stack import Stack
 from planc_host.kept_secrets import kept_secrets
 from planc_runtime.results.summary import ExitSummary
@@ -69,16 +70,16 @@ class ServiceProject:
         self._root, self._options = root, options
         self._secrets = secrets_of(options)
         config, files = project_settings(root, BACKEND)
-        self._library = f"{config.plans}/{_LIBRARY}"
+        self.library = f"{config.plans}/{_LIBRARY}"
         self.project = StackProject(
             config, f"{config.plans}/{_PLAN}", named=[_LIBRARY], files=files
         )
         self._wiring = wire(root, options.databases) if options.commands else None
         plan = self.project.plan_path
         self.is_added = self._must_stay(plan)
-        if options.commands and self._must_stay(self._library):
+        if options.commands and self._must_stay(self.library):
             raise UsageError(
-                f"`{self._library}` already exists, and may have your edits; nothing was written",
+                f"`{self.library}` already exists, and may have your edits; nothing was written",
                 "to start the service as that file says, leave out --command and its options; "
                 "to replace the file, delete it",
             )
@@ -109,10 +110,10 @@ class ServiceProject:
             except NotObserved as error:
                 lines = [str(error), *map(printable, self._wiring.addresses)]
                 raise NotObserved("\n".join(lines)) from error
-            project.files[self._library] = project.unsaved[self._library] = self._text(library)
+            project.files[self.library] = project.unsaved[self.library] = self._text(library)
             sessions = replace(sessions, unsaved=dict(project.unsaved))
         try:
-            stack = library_stack(self._root, self._library, project.unsaved)
+            stack = library_stack(self._root, self.library, project.unsaved)
         except CompileError as error:
             raise NotObserved(str(error)) from error
         project.plan = StackPlan(stack, StackFacts())
@@ -150,8 +151,8 @@ class ServiceProject:
                 for line in _listeners(ports):
                     announce(line)
                 if use is not None:
-                    unsaved = {self._library: self._text(replace(started, ports=ports))}
-                    use(library_stack(self._root, self._library, unsaved), cluster)
+                    unsaved = {self.library: self._text(replace(started, ports=ports))}
+                    use(library_stack(self._root, self.library, unsaved), cluster)
 
             return replace(started, ports=self._ports(sessions, started, search, when_up))
 
@@ -179,7 +180,7 @@ class ServiceProject:
             scenario = f'scenario "the service starts" {{\ntimeout 30min\nexpect {step}\n}}'
             return f'plan "Survey"\n{self.project.use}\n{scenario}\n'
 
-        unsaved = {self._library: self._text(library)}
+        unsaved = {self.library: self._text(library)}
         result = replace(sessions, unsaved=unsaved).run(plan, search, when_up)
         ports, logs = result.answer, f"its log is below {sessions.reports}"
         if not result.has_passed and result.summary and result.summary.exits:
@@ -200,21 +201,32 @@ class ServiceProject:
             raise NotObserved(result.reason)
         return ports
 
+    def library_text(self) -> str:
+        text = self.project.files.get(self.library)
+        return text or (self._root / self.library).read_text(encoding="utf-8-sig")
+
+    def append_to_library(self, lines: Sequence[str]) -> bool:
+        """Return False if the library may have a user's edits, and is therefore unchanged."""
+        if self._must_stay(self.library):
+            return False
+        text = format_source("\n".join([self.library_text(), *lines]))
+        self.project.files[self.library] = self.project.unsaved[self.library] = text
+        return True
+
     def take_replaced(self) -> None:
         """Take the files that replace unedited ones out of the project's new files."""
         self._hide_secrets()
         files, plan = self.project.files, self.project.plan_path
-        paths = [self._library, plan]
+        paths = [self.library, plan]
         existing = [e for e in paths if e in files and os.path.lexists(self._root / e)]
         self.project.replaced |= {each: files.pop(each) for each in existing}
 
     def _hide_secrets(self) -> None:
         """The library may also be that of an earlier call, which did not know the secrets yet."""
-        project, path = self.project, self._library
+        project, path = self.project, self.library
         assert project.plan is not None
-        text = project.files.get(path) or (self._root / path).read_text(encoding="utf-8-sig")
         secrets = kept_secrets(self._root) | project.start_variables | project.recorded_secrets
-        hidden, variables = without_secrets(text, secrets)
+        hidden, variables = without_secrets(self.library_text(), secrets)
         if variables and self._must_stay(path):
             names = ", ".join(f"{{env.{each}}}" for each in variables)
             project.plan.facts.warnings.append(
@@ -226,7 +238,7 @@ class ServiceProject:
 
     def remember(self, written: Mapping[str, str], *, is_guessed: bool) -> None:
         """Keep copies, by which a later call with other options can see that nothing is edited."""
-        paths = [self._library]
+        paths = [self.library]
         # A recording cannot be made again from the command line alone.
         if is_guessed and not self.is_added:
             paths.append(self.project.plan_path)

@@ -56,6 +56,7 @@ from planc_runtime.interfaces.backend import (
     Settings,
 )
 from planc_runtime.interfaces.client_hosts import Capture
+from planc_runtime.interfaces.failed_connections import FailedConnection
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import (
     ClockRule,
@@ -388,6 +389,14 @@ class DockerWorld(InterceptedWorld):
     def calls(self) -> list[tuple[str, str]] | None:
         """See `ObservesCalls`."""
         return self.network.calls()
+
+    def watch_connections(self, hosts: Sequence[str]) -> bool:
+        """See `WatchesConnections`."""
+        return self.network.watch_connections(hosts)
+
+    def failed_connections(self) -> list[FailedConnection]:
+        """See `WatchesConnections`."""
+        return self.network.failed_connections()
 
     def capture(self, host: str) -> Capture:
         """See `ControlsClientHosts`."""

@@ -174,7 +174,7 @@ class DockerNode:
         holder = await self._holders.of(self._placement.name, launch.container)
         spec = await self._specs.make(launch, self._placement, holder)
         if launch.sandbox is not None:
-            self._route_localhost(launch.sandbox.localhost)
+            self._route_localhost(launch.sandbox.routes)
         self._launch, self._image = launch, await self._specs.images.of(launch)
         if launch.coverage and self._image is None:
             self.coverage.on_host_files(spec, launch)

@@ -60,6 +60,7 @@ from planc_runtime.linux.proxy.route_resolver import PROXY_OCTET
 from planc_runtime.linux.supervisor.client import SupervisorClient
 from planc_vocabulary.disk_outcomes import ChosenOutcome
 lazy from planc_runtime.backends.local.setups.shared_runner import SharedRunner
+lazy from planc_runtime.interfaces.failed_connections import FailedConnection
 lazy from planc_runtime.interfaces.sandboxes import Locate, SandboxHolder
 lazy from planc_runtime.interfaces.setups import SharedSetup
 
@@ -182,7 +183,7 @@ class LocalWorld(InterceptedWorld):
         if launch is not None and launch.sandbox is not None:
             # An upgrade may bring the first service with that setting.
             self.prepare_sandbox(launch.sandbox.withheld)
-            await self._routes.add(self._nodes[host], launch.sandbox.localhost)
+            await self._routes.add(self._nodes[host], launch.sandbox)
         return self._network.proxy_config(host)
 
     def place(self, name: str, ports: dict[str, int]) -> Placement:
@@ -377,6 +378,14 @@ class LocalWorld(InterceptedWorld):
     def calls(self) -> list[tuple[str, str]] | None:
         """See `ObservesCalls`."""
         return self._network.calls() if isinstance(self._network, NetnsNetwork) else None
+
+    def watch_connections(self, hosts: Sequence[str]) -> bool:
+        """See `WatchesConnections`."""
+        return isinstance(self._network, NetnsNetwork) and self._network.watch_connections(hosts)
+
+    def failed_connections(self) -> list[FailedConnection]:
+        """See `WatchesConnections`."""
+        return self._network.failed_connections() if isinstance(self._network, NetnsNetwork) else []
 
     def capture(self, host: str) -> Capture | None:
         """See `ControlsClientHosts`."""

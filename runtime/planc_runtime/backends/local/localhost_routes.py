@@ -1,4 +1,4 @@
-"""The routes from the localhost of a node with `sandbox` to the clusters that it depends on."""
+"""The routes from the localhost of a node with `sandbox` to its dependencies and neighbours."""
 
 import asyncio
 from collections.abc import Mapping
@@ -8,6 +8,7 @@ from functools import partial
 from planc_runtime.backends.local.network_setup import Network
 from planc_runtime.backends.local.node import LocalNode
 from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.node import Sandbox
 from planc_runtime.linux.netns.localhost_routes import translate
 from planc_runtime.linux.netns.network import NetnsNetwork
 from planc_runtime.linux.proxy.network import RedirectNetwork
@@ -20,16 +21,17 @@ class LocalhostRoutes:
         self._network, self._nodes = network, nodes
         self._relays: dict[int, asyncio.Future[asyncio.Server]] = {}
 
-    async def add(self, node: LocalNode, targets: Mapping[int, str]) -> None:
-        """Lead each port to the same port of a node. Raises CannotRun."""
-        addresses = {port: self._nodes[name].placement.address for port, name in targets.items()}
-        if isinstance(self._network, NetnsNetwork):
-            translate(self._network.rpc, node.placement, targets)
-        elif isinstance(self._network, RedirectNetwork):
-            self._network.localhost[node.placement.name] = addresses
+    async def add(self, node: LocalNode, sandbox: Sandbox) -> None:
+        """Lead each port to the same port of a host. Raises CannotRun."""
+        network = self._network
+        if isinstance(network, NetnsNetwork):
+            translate(network.rpc, node.placement, sandbox.routes, sandbox.neighbours)
+        elif isinstance(network, RedirectNetwork):
+            network.share_localhost(node.placement.name, sandbox.routes, sandbox.neighbours)
         else:
-            for port, address in addresses.items():
-                await self._relay(port, address, targets[port])
+            # Neighbours have the same real localhost, where a relay would take their ports.
+            for port, name in sandbox.localhost.items():
+                await self._relay(port, self._nodes[name].placement.address, name)
 
     def close(self) -> None:
         for relay in self._relays.values():

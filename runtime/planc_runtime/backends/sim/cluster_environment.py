@@ -214,7 +214,7 @@ class SimWorld(FaultMixin, WatchedWorld):
         incarnation.private_state = PrivateState(launch.path, launch.env)
         if launch.sandbox is not None:
             incarnation.cwd = os.path.realpath(launch.cwd or launch.sandbox.project)
-            routes = launch.sandbox.localhost.items()
+            routes = launch.sandbox.routes.items()
             node.host.localhost = {port: self.network.hosts[to].address for port, to in routes}
         if self._steps is not None:
             incarnation.steps = NodeSteps(incarnation, self._steps)

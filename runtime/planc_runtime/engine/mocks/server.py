@@ -93,6 +93,8 @@ class MockServer:
         self._origin = 0.0
         """The time from which the `at` of those requests counts."""
         self.used_replies: set[MockReply] = set()
+        self.unmatched: dict[str, None] = {}
+        """The method and the path of each request for which it has had no route."""
         self.before_answer: Callable[[Mapping[str, Any], str], Awaitable[None]] | None = None
         """It gets each recorded request and its sender's address, and can delay the answer."""
         self._refused: dict[int, Mapping[str, Any]] = {}
@@ -341,8 +343,9 @@ class MockServer:
         if self._mock.fallback is not None:
             self._has_fallen_back = True
             return self._mock.fallback
-        message = f"the mock {self._mock.name} has no {request['method']} {request['path']}"
-        return _error_response(404, message)
+        request_line = f"{request['method']} {request['path']}"
+        self.unmatched[request_line] = None
+        return _error_response(404, f"the mock {self._mock.name} has no {request_line}")
 
     def _choose(self, route: MockRoute, scope: Scope, *, advances: bool) -> MockReply:
         """Choose a reply at random by probability, or else the next of the remaining replies."""

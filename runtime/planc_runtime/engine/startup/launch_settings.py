@@ -186,9 +186,7 @@ class LaunchBuilder:
     def _sandbox(self, node: ClusterNode, service: Service) -> Sandbox | None:
         if not service.sandbox:
             return None
-        return sandbox_of(
-            node, service, self.world, self.clusters, self.config.root, self.config.builds.withheld
-        )
+        return sandbox_of(node, service, self.world, self.clusters, self.config)
 
     def _environment(self, service: Service, declared: dict[str, str]) -> dict[str, str]:
         from_files = {}

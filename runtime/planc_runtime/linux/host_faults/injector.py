@@ -134,19 +134,24 @@ class HostFaultInjector:
                 journal.record_untracked("a file that was moved into `{node.data}` without a sync")
 
     def use_proxy(
-        self, prefix: str, address: str, localhost: Iterable[tuple[int, str]] | None = None
+        self,
+        prefix: str,
+        address: str,
+        localhost: Iterable[tuple[int, str]] | None = None,
+        neighbours: Iterable[str] = (),
     ) -> None:
         """Route the node's connections through the proxy of an address range; see `Redirector`."""
         assert self._broker is not None
         resolver = RouteResolver(prefix, address)
-        Redirector(self._broker, resolver, None if localhost is None else dict(localhost))
+        routes = None if localhost is None else dict(localhost)
+        Redirector(self._broker, resolver, routes, list(neighbours))
         if self._steps is not None:
             self._steps.route_by(resolver.destination)
 
-    def widen_loopback_binds(self) -> None:
+    def widen_loopback_binds(self, on_port: Callable[[int], None]) -> None:
         """Make a node that listens on localhost reachable. Call this after `watch`."""
         assert self._broker is not None
-        LoopbackBinds(self._broker)
+        LoopbackBinds(self._broker, on_port)
 
     @property
     def broker(self) -> SyscallBroker:

@@ -11,6 +11,7 @@ a server failure for five seconds.
 import contextlib
 import socket
 import struct
+from typing import NamedTuple
 
 from planc_runtime.interfaces.name_table import NameTable
 
@@ -24,7 +25,7 @@ _MOVING_TTL = 1
 _HEADER = struct.Struct("!6H")
 _RECORD = struct.Struct("!HHHIH4s")
 _MAX_MESSAGE = 512
-_A, _ANY, _INTERNET = 1, 255, 1
+_A, _AAAA, _ANY, _INTERNET = 1, 28, 255, 1
 _IS_RESPONSE, _OPCODE, _RECURSION_DESIRED = 0x8000, 0x7800, 0x0100
 _RESPONSE_FLAGS = _IS_RESPONSE | 0x0400 | 0x0080
 """An authoritative response from a server that offers recursion."""
@@ -45,29 +46,52 @@ def open_socket() -> socket.socket:
     return listener
 
 
-def serve(listener: socket.socket, table: NameTable | None) -> None:
-    """Answer one query. Without a table, no name exists."""
+class _Query(NamedTuple):
+    identifier: int
+    flags: int
+    question: bytes
+    name: str
+    kind: int
+
+
+def serve(listener: socket.socket, table: NameTable | None) -> str | None:
+    """Answer one query, and return its name if it asks for the address of an unknown host.
+
+    Without a table, no name exists.
+    """
     with contextlib.suppress(OSError):
-        query, client = listener.recvfrom(4096)
-        if response := respond(query, table):
-            listener.sendto(response, client)
+        message, client = listener.recvfrom(4096)
+        if query := _parse(message):
+            listener.sendto(_response(query, table), client)
+            if query.kind in (_A, _AAAA) and table is not None and query.name not in table.groups:
+                return query.name
+    return None
 
 
-def respond(query: bytes, table: NameTable | None) -> bytes | None:
+def respond(message: bytes, table: NameTable | None) -> bytes | None:
     """Return the response to a query, or None if the message is not a valid query."""
+    query = _parse(message)
+    return None if query is None else _response(query, table)
+
+
+def _parse(message: bytes) -> _Query | None:
     try:
-        identifier, flags, questions, *_ = _HEADER.unpack_from(query)
+        identifier, flags, questions, *_ = _HEADER.unpack_from(message)
         labels, end = [], _HEADER.size
-        while 0 < (length := query[end]) < 64:
-            labels.append(query[end + 1 : end + 1 + length])
+        while 0 < (length := message[end]) < 64:
+            labels.append(message[end + 1 : end + 1 + length])
             end += 1 + length
-        kind, _ = struct.unpack_from("!HH", query, end + 1)
+        kind, _ = struct.unpack_from("!HH", message, end + 1)
     except struct.error, IndexError:
         return None
     if flags & (_IS_RESPONSE | _OPCODE) or questions != 1 or length:
         return None
-    question = query[_HEADER.size : end + 5]
     name = b".".join(labels).decode("latin-1").lower()
+    return _Query(identifier, flags, message[_HEADER.size : end + 5], name, kind)
+
+
+def _response(query: _Query, table: NameTable | None) -> bytes:
+    identifier, flags, question, name, kind = query
     known = table is not None and name in table.groups
     addresses = table.lookup(name) if table is not None and kind in (_A, _ANY) else []
     # A truncated response would send the client to TCP. A large group gives a rotating subset.

@@ -6,6 +6,7 @@ faults look exactly as they do for any other node.
 
 import contextlib
 import socket
+from collections.abc import Callable
 
 from planc_runtime.linux.syscalls import syscall_sets
 from planc_runtime.linux.syscalls.caller_sockets import duplicate_socket
@@ -24,8 +25,9 @@ _IPV6_ONLY = (socket.IPPROTO_IPV6, socket.IPV6_V6ONLY)
 
 
 class LoopbackBinds:
-    def __init__(self, broker: SyscallBroker) -> None:
-        self._broker = broker
+    def __init__(self, broker: SyscallBroker, on_port: Callable[[int], None]) -> None:
+        """`on_port` gets each TCP port that the program asks for, on any address."""
+        self._broker, self._on_port = broker, on_port
         self._widened: dict[int, bytes] = {}
         """The address that the program asked for, by port."""
         broker.handle(syscall_sets.BINDS, self._on_bind)
@@ -46,6 +48,8 @@ class LoopbackBinds:
         place = _ADDRESS[own.family]
         raw = Caller(call.thread).memory(call.arguments[1], min(call.arguments[2], place.stop))
         address, port = raw[place], int.from_bytes(raw[_PORT], "big")
+        if port and own.type == socket.SOCK_STREAM:
+            self._on_port(port)
         if port and address in _WILDCARDS and _bind_to_all(own, _WILDCARDS[address], port):
             self._widened[port] = address
             _share_port(own)

@@ -26,6 +26,7 @@ from planc_runtime.linux.netns.network_capabilities import NetworkMode
 from planc_runtime.linux.netns.port_faults import impair_port
 from planc_runtime.linux.netns.port_filter import FilterEntry
 from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
+lazy from planc_runtime.interfaces.failed_connections import FailedConnection
 lazy from planc_runtime.linux.netns.packet_capture import PacketCapture
 
 TESTER = "planc"
@@ -157,6 +158,18 @@ class NetnsNetwork:
         if called is None:
             return None
         return [(source, target) for source, targets in called.items() for target in targets]
+
+    def watch_connections(self, hosts: Sequence[str]) -> bool:
+        """See `WatchesConnections`."""
+        try:
+            self.rpc.request("watch_connections", names=hosts)
+        except NetnsError:
+            return False
+        return True
+
+    def failed_connections(self) -> list[FailedConnection]:
+        """See `WatchesConnections`."""
+        return [FailedConnection(*each) for each in self.rpc.request("failed_connections")]
 
     def capture(self, host: str) -> Capture:
         """See `ControlsClientHosts`."""

@@ -34,7 +34,9 @@ from planc_runtime.linux.netns.reply_cuts import ReplyCuts
 from planc_runtime.linux.netns.request_refusals import RequestRefusals
 from planc_runtime.linux.netns.silent_cuts import SilentCuts
 from planc_runtime.linux.netns.traffic_steering import PortLink, Steering
-lazy from planc_runtime.linux.netns import localhost_forwarding, sandbox_holder
+lazy from planc_runtime.linux.netns import sandbox_holder
+lazy from planc_runtime.linux.netns.connection_watch import ConnectionWatch
+lazy from planc_runtime.linux.netns.localhost_forwarding import LocalhostForwarding
 
 
 class WithDescriptors(NamedTuple):
@@ -74,6 +76,7 @@ class NetnsServer:
         self._dns_sockets: dict[int, tuple[str, socket.socket]] = {}
         """The DNS socket of each host with the host's name, by descriptor."""
         self._name_servers: set[str] = set()
+        self._watches: dict[str, ConnectionWatch] = {}
         self.view: builder.FileView | None = None
         self.sandbox: int | None = None
         """The process that holds the namespaces of sandboxed nodes."""
@@ -90,9 +93,9 @@ class NetnsServer:
             elif descriptor in self._dns_sockets:
                 name, listener = self._dns_sockets[descriptor]
                 # A failure instead of "no such name" would make musl retry for five seconds.
-                dns_server.serve(
-                    listener, None if self._names.is_hidden(name) else self._name_table
-                )
+                table = None if self._names.is_hidden(name) else self._name_table
+                if (unknown := dns_server.serve(listener, table)) and name in self._watches:
+                    self._watches[name].note_unknown_name(unknown)
             elif (handler := self._native_handlers.get(descriptor)) and not handler.serve():
                 self.channel.unregister(descriptor)
                 self._native_handlers.pop(descriptor).close()
@@ -139,6 +142,10 @@ class NetnsServer:
                 self.view.enter()
             namespaces.private_mounts()
         self._names.show(name)
+
+    def note_port(self, name: str, port: int) -> None:
+        """Lead the localhost of a sandboxed node's neighbours to a port that the node has bound."""
+        self._localhost.note_port(name, port)
 
     def close(self) -> None:
         """Stop the switch. The namespaces disappear with their last process."""
@@ -192,8 +199,23 @@ class NetnsServer:
         self.sandbox = holder.pid
         return holder
 
-    def _do_forward_localhost(self, name: str, targets: list[tuple[int, str]]) -> None:
-        localhost_forwarding.forward(self._bridge, name, dict(targets))
+    @cached_property
+    def _localhost(self) -> LocalhostForwarding:
+        return LocalhostForwarding(self._bridge)
+
+    def _do_forward_localhost(
+        self, name: str, targets: list[tuple[int, str]], neighbours: list[str]
+    ) -> None:
+        self._localhost.add(name, dict(targets), neighbours)
+
+    def _do_watch_connections(self, names: list[str]) -> None:
+        for name in names:
+            # A node that shares the network of another one is no host.
+            if name in self._bridge.hosts and name not in self._watches:
+                self._watches[name] = ConnectionWatch(self._bridge, name)
+
+    def _do_failed_connections(self) -> object:
+        return [each for watch in self._watches.values() for each in watch.failures()]
 
     def _do_add_names(self, groups: dict[str, list[str]]) -> None:
         self._name_table.groups.update(groups)

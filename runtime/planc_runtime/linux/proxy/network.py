@@ -8,7 +8,7 @@ import contextvars
 import socket
 import subprocess
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -49,8 +49,8 @@ class RedirectNetwork:
         self.capabilities = mode.capabilities
         self.missing: Mapping[str, str] = mode.missing
         self.rules = ActiveLinkRules()
-        self.localhost: dict[str, Mapping[int, str]] = {}
-        """For each node with `sandbox`, the address to which each port of its localhost leads."""
+        self._sandboxes: dict[str, dict[str, object]] = {}
+        """For each node with `sandbox`, where its localhost leads; see `Redirector`."""
         self._address_range = address_range
         self._addresses: dict[str, str] = {}
         self._resolvers: dict[str, RouteResolver] = {}
@@ -95,10 +95,17 @@ class RedirectNetwork:
             return None
         return f"the proxy process (pid {self._process.pid}) was terminated externally"
 
+    def share_localhost(
+        self, name: str, routes: Mapping[int, str], neighbours: Iterable[str]
+    ) -> None:
+        self._sandboxes[name] = {
+            "localhost": [(port, self._addresses[host]) for port, host in routes.items()],
+            "neighbours": [self._addresses[host] for host in neighbours],
+        }
+
     def proxy_config(self, name: str) -> dict[str, Any] | None:
         config = {"prefix": self._address_range.prefix, "address": self._addresses[name]}
-        routes = self.localhost.get(name)
-        return config if routes is None else {**config, "localhost": [*routes.items()]}
+        return {**config, **self._sandboxes.get(name, {})}
 
     def number(self, name: str) -> int:
         return number_of(self._addresses[name])

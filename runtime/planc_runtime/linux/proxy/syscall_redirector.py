@@ -9,7 +9,7 @@ node is dropped. All other calls continue unchanged.
 import errno
 import socket
 import struct
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 
 from planc_runtime.linux.proxy import sockaddr
 from planc_runtime.linux.proxy.listener_lookup import is_listening
@@ -30,8 +30,8 @@ class Redirector:
     """The handlers for one incarnation, which run in its node supervisor's loop.
 
     A node with `sandbox` has `localhost`, the address to which each of its ports leads. Its other
-    ports lead to the node itself, and TCP reaches no host outside the world, such as the database
-    that the developer's `.env` names.
+    ports lead to the node itself, unless only one of its `neighbours` listens there. TCP reaches no
+    host outside the world, such as the database that the developer's `.env` names.
     """
 
     def __init__(
@@ -39,8 +39,9 @@ class Redirector:
         broker: SyscallBroker,
         resolver: RouteResolver,
         localhost: Mapping[int, str] | None = None,
+        neighbours: Sequence[str] = (),
     ) -> None:
-        self._localhost = localhost
+        self._localhost, self._neighbours = localhost, neighbours
         self._broker = broker
         self._resolver = resolver
         self.proxied = 0
@@ -71,7 +72,8 @@ class Redirector:
         resolver = self._resolver
         if self._localhost is not None and sockaddr.is_internet(raw) and self._is_stream(call):
             if port := sockaddr.localhost_port(raw):
-                named = sockaddr.Endpoint(self._localhost.get(port, resolver.own), port, False)
+                address = self._localhost.get(port) or self._listener_at(port)
+                named = sockaddr.Endpoint(address, port, False)
                 rewrite(self._broker, call, sockaddr.encode(raw, named.address, port))
             elif named is None or named.address.rpartition(".")[0] != resolver.prefix:
                 self._broker.respond(call, errno.ENETUNREACH)
@@ -87,6 +89,10 @@ class Redirector:
             rewrite(self._broker, call, sockaddr.encode(raw, resolver.proxy_address, port))
             self.proxied += 1
         self._broker.respond(call)
+
+    def _listener_at(self, port: int) -> str:
+        own = self._resolver.own
+        return next((e for e in (own, *self._neighbours) if is_listening(e, port)), own)
 
     def _bind(self, call: Call) -> None:
         raw = read_address(call)

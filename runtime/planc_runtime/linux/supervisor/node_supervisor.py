@@ -152,7 +152,7 @@ class NodeSupervisor:
             if start.get("proxy") is not None:
                 self._injector.use_proxy(**start["proxy"])
             elif _widens_binds(start):
-                self._injector.widen_loopback_binds()
+                self._injector.widen_loopback_binds(self._report_port)
             if confinement and is_watched:
                 write_guard.WriteGuard(
                     self._injector.broker, confinement, env, for_faults, self._report_hindrance
@@ -189,6 +189,9 @@ class NodeSupervisor:
 
     def _report_hindrance(self, text: str) -> None:
         self._send_message(event="hindered", text=text)
+
+    def _report_port(self, port: int) -> None:
+        self._send_message(event="bound", port=port)
 
     def _evict(self) -> None:
         self._kill(save=0)

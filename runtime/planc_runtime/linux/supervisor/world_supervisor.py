@@ -151,7 +151,10 @@ class Supervisor:
             chunk = b""
         for message in connection.lines.feed(chunk):
             connection.ended = connection.ended or message.get("event") in ("exit", "refused")
-            self._outbox.send(message)
+            if message.get("event") == "bound" and self._server is not None:
+                self._server.note_port(connection.key.rpartition("#")[0], message["port"])
+            else:
+                self._outbox.send(message)
         if not chunk:
             self._forget(connection)
 

@@ -3,16 +3,12 @@
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Sequence
-from contextlib import closing
 from itertools import count, zip_longest
 from typing import NamedTuple
 
-from planc_host.node_networks import NodeNetworks, RunningNode
 from planc_runtime.databases.contents import Contents, Counters, DatabaseError, Databases
 from planc_runtime.engine.clients.factory import ClientFactory
-from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.startup.start_waiter import StartWaiter
-from planc_runtime.interfaces.node import HasPid
 from planc_runtime.races.judge.bookkeeping import tables_like_bookkeeping
 from planc_runtime.races.record.changes import Aspect
 from planc_runtime.races.record.jobs import LATE_WAIT
@@ -45,7 +41,6 @@ class TableStates:
         self._databases: Databases | None = None
         self._states: list[_State] = []
         self._error: str | None = None
-        self._links: dict[tuple[str, str], None] = {}
         self.requests: dict[str, Callable[..., Awaitable[object]]] = {
             "describe_tables": self._describe,
             "save_tables": self._save,
@@ -57,7 +52,6 @@ class TableStates:
             "await_tables": self._await_changes,
             "await_effect": self._await_effect,
             "await_late_work": self._await_late_work,
-            "describe_links": self._describe_links,
         }
 
     async def _open(self) -> Databases:
@@ -144,24 +138,6 @@ class TableStates:
             "session_tables": sorted({each.table for each in found if each.is_key}),
         }
 
-    async def _describe_links(self) -> dict[str, object]:
-        """Return which clusters have connected to which so far, and which have an open port."""
-        clusters = self._clients.topology.clusters
-        # The sockets of a shared network count for its first cluster, which should be its server.
-        names = sorted(
-            clusters, key=lambda name: not any(e.placement.ports for e in clusters[name])
-        )
-        nodes = [
-            RunningNode(name, _addresses(node), node.node.pid)
-            for name in names
-            for node in clusters[name]
-            if node.running and isinstance(node.node, HasPid)
-        ]
-        with closing(NodeNetworks(nodes)) as networks:
-            networks.sample()
-            self._links |= networks.links
-            return {"links": list(self._links), "listeners": list(filter(networks.ports, names))}
-
     async def _save(self) -> int:
         try:
             databases = await self._open()
@@ -217,7 +193,3 @@ def _touches(before: Contents, after: Contents) -> list[tuple[str, str, str]]:
         for place in change_between(before, after).facts
         if place.aspect is not Aspect.VALUES
     ]
-
-
-def _addresses(node: ClusterNode) -> tuple[str, ...]:
-    return tuple(filter(None, (node.placement.address, node.placement.address6)))
