@@ -16,6 +16,7 @@ from planc.hunt.corpus import Corpus
 from planc.hunt.corpus_progress import Progress
 from planc.hunt.findings.finding_ledger import FindingObserver
 from planc.hunt.findings.finding_store import FindingStore
+from planc.hunt.junit import junit_report
 from planc.hunt.overview import overview_lines
 from planc.hunt.points.reports import PAGE, write_reports
 from planc.hunt.races.scenarios import OverlapScenario, load_overlap_scenarios
@@ -35,6 +36,7 @@ from planc.project.project import Project
 from planc_host.atomic_files import write_atomically
 from planc_host.platform_support import with_backend
 from planc_host.written_files.changes import discard_listed
+from planc_runtime.results.junit_xml_serializer import FILE_NAME
 lazy from planc.hunt.trials.dask_executor import DaskTrialExecutor
 
 DEFAULT_SECONDS = 600.0
@@ -127,14 +129,16 @@ class Hunt:
         with suppress(OSError):
             report.unlink()
         discard_listed(folder)
+        discard_listed(junit := folder.with_name(FILE_NAME))
         stats = self._search(observer, unresolved, progress)
         if self._corpus is not None:
             self._corpus.add(self._request.seed, stats, target, progress)
         coverage = self._corpus.coverage if self._corpus else stats.coverage
-        write_atomically(
-            report,
-            markdown_report(stats, coverage, self.bases, self._request.command, self.overview),
-        )
+        command = self._request.command
+        text = markdown_report(stats, coverage, self.bases, command, self.overview, report.parent)
+        write_atomically(report, text)
+        junit.parent.mkdir(exist_ok=True)
+        write_atomically(junit, junit_report(stats))
         if stats.points:
             write_reports(folder, stats.points, is_required=stats.only_points)
         page = folder / PAGE if stats.points else None

@@ -84,9 +84,13 @@ class HuntStats:
     """Whether advisories fail the hunt."""
 
     @property
+    def failing_standings(self) -> list[Standing]:
+        return [Standing.FINDING, *[Standing.ADVISORY] * self.is_strict]
+
+    @property
     def gate_failures(self) -> list[Finding]:
         """The entries of `findings` that make the hunt fail."""
-        return self.entries(Standing.FINDING, *[Standing.ADVISORY] * self.is_strict)
+        return self.entries(*self.failing_standings)
 
     @property
     def has_failed(self) -> bool:

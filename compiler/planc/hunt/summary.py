@@ -3,15 +3,18 @@ report.
 """
 
 import math
+import os
 import textwrap
 import time
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
+from urllib.parse import quote
 
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
 from planc.hunt.exit_rule import Gap, exit_status, gaps
-from planc.hunt.findings.failure_signature import symptom_of
-from planc.hunt.findings.finding_store import Finding
+from planc.hunt.finding_list import listed_entries
+from planc.hunt.findings.listed_entry import ListedEntry
 from planc.hunt.findings.standing import Standing
 from planc.hunt.incidents.opening_matrix import Cell
 from planc.hunt.incidents.opening_rounds import EpisodeOutcome
@@ -22,7 +25,9 @@ from planc.hunt.schedules.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats, RunPurpose
 from planc.syntax import nodes as n
 from planc.tools.diff.render.markdown import code, plain
+from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.failure_points import TrialOutcome
+from planc_runtime.results.findings import list_heading
 from planc_vocabulary.faults import DAMAGING
 from planc_vocabulary.output_terms import explain_terms
 from planc_vocabulary.phrases import first_few, join_words, plural
@@ -87,6 +92,7 @@ def _other_entries(stats: HuntStats) -> Iterator[str]:
 
 def terminal_summary(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[str]:
     """Yield what fits on one screen. The report has the whole lines, and the lists."""
+    yield from _finding_lines(listed_entries(stats, Standing.FINDING))
     if exit_status(stats) != CANNOT_RUN:
         yield from stats.opening.terminal_lines(stats.findings)
     lines = [each.statement() for each in stats.points]
@@ -102,13 +108,28 @@ def terminal_summary(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterato
     for line in _closing_lines(stats, bases):
         yield from _wrapped(line)
     # These lines are not wrapped, because users copy from them.
-    for standing in Standing:
-        for entry in _described(stats, standing):
-            first, *advice = map(plain, entry)
-            yield from (f"{standing.value}: {first}", *(f"  {each}" for each in advice))
+    for standing in (each for each in Standing if each is not Standing.FINDING):
+        for entry in listed_entries(stats, standing):
+            yield f"{standing.value}: {plain(entry.headline)}"
+            yield from (f"  {plain(each)}" for each in entry.details)
     if exit_status(stats) != CANNOT_RUN:
         yield from textwrap.wrap(_never_tried(stats, bases), _LIST_WIDTH, subsequent_indent="  ")
-    yield from _wrapped(_conclusion(stats))
+    yield from _wrapped(conclusion_of(stats))
+
+
+def _finding_lines(findings: Sequence[ListedEntry]) -> Iterator[str]:
+    """Yield the list, and then the worst finding in full. Users copy from these lines."""
+    if not findings:
+        return
+    yield f"{list_heading(len(findings))}:"
+    digits = len(str(len(findings)))
+    for number, each in enumerate(findings, 1):
+        yield f"  {number:>{digits}}. {each.id}  {each.damage}: {plain(each.headline)}"
+        if each.report:
+            yield f"{' ' * digits}    report: {plain(each.report)}"
+    if findings[0].details and findings[1:]:
+        yield "the first in full:"
+    yield from (f"  {sanitize(each)}" for each in findings[0].details)
 
 
 def _never_tried(stats: HuntStats, bases: Sequence[BaseScenario]) -> str:
@@ -172,40 +193,6 @@ def summary_lines(
     if not stats.only_points:
         yield from _gaps_of_schedules(stats, coverage, bases)
     yield from _closing_lines(stats, bases)
-
-
-def _described(stats: HuntStats, standing: Standing) -> list[list[str]]:
-    """Return the lines of each entry of a standing, the most harmful first."""
-    saved = [(e.violation.damage, [*_describe_entry(e, stats)]) for e in stats.entries(standing)]
-    races = [(e.damage, e.lines) for e in stats.overlaps.findings if e.standing is standing]
-    return [lines for _, lines in sorted([*saved, *races], key=lambda each: each[0].rank)]
-
-
-def _describe_entry(entry: Finding, stats: HuntStats) -> Iterator[str]:
-    """Yield a line on a saved failure, and then what the user has said or can do about it."""
-    occasions = f" {', or '.join(entry.occasions)}" if entry.occasions else ""
-    path = f": {entry.plan.path}" if entry.plan.path else ""
-    earlier = " (found before)" if entry.is_earlier else ""
-    yield f"`{entry.violation.text}` does not hold{occasions}{path}{earlier}"
-    if entry.known_bug:
-        yield f"its reason: {entry.known_bug}"
-    elif advisory := entry.advisory:
-        reason = f"; its reason: {advisory.accepted}" if advisory.accepted else ""
-        yield f"{advisory.name}: {advisory.description}{reason}"
-        if not advisory.accepted and (twin := _finding_like(entry, stats)) is not None:
-            yield f"{twin.plan.path} has the same symptom, so fix that before you accept this"
-        else:
-            yield from advisory.advice()
-
-
-def _finding_like(advisory: Finding, stats: HuntStats) -> Finding | None:
-    """Return a broken promise that may be all that an advisory shows."""
-
-    def symptom(entry: Finding) -> object:
-        return entry.trial.base.services, symptom_of(entry.violation, entry.trial.base)
-
-    findings = stats.entries(Standing.FINDING, Standing.KNOWN_BUG)
-    return next((each for each in findings if symptom(each) == symptom(advisory)), None)
 
 
 def _skipped_checks(bases: Sequence[BaseScenario]) -> Iterator[tuple[str, str]]:
@@ -293,7 +280,7 @@ def _outcome_lines(stats: HuntStats) -> Iterator[str]:
         )
 
 
-def _conclusion(stats: HuntStats) -> str:
+def conclusion_of(stats: HuntStats) -> str:
     """Return the reason for the exit status, unless the findings above it are the reason."""
     status, gap = exit_status(stats), next(gaps(stats), None)
     if status == CANNOT_RUN:
@@ -358,29 +345,36 @@ def _how_little(stats: HuntStats) -> str:
     return f", but the hunt has tried little: {join_words(parts)}" if parts else ""
 
 
+def _markdown_entries(entries: Iterable[ListedEntry], folder: Path) -> Iterator[str]:
+    for entry in entries:
+        name = code(entry.id) if entry.id else ""
+        if entry.report:
+            address = quote(os.path.relpath(entry.report, folder), safe="/#%")
+            name = f"[{name or 'report'}]({address})"
+        yield f"- {entry.damage}: {as_text(entry.headline)} {name}".rstrip()
+        yield from (f"  - {as_text(each)}" for each in entry.details)
+
+
 def markdown_report(
     stats: HuntStats,
     coverage: StateCoverage,
     bases: Sequence[BaseScenario],
     command: str,
     overview: Sequence[str] = (),
+    folder: Path = Path(),
 ) -> str:
-    """Return the summary, followed by a table of injections by fault and role."""
+    """Return the summary and a table of injections by fault and role, for a file in `folder`."""
     models = [*base.fault_models for base in bases]
     roles = sorted({role for _, role in coverage.injections}.union(*(e.roles for e in models)))
     kinds = sorted(
         {kind for kind, _ in coverage.injections}.union(*(e.usable_kinds for e in models))
     )
     lines = ["# Hunt", "", code(command), ""]
-    if conclusion := _conclusion(stats):
+    if conclusion := conclusion_of(stats):
         lines += [as_text(conclusion), ""]
     for standing, heading in _HEADINGS.items():
-        if entries := _described(stats, standing):
-            lines += [f"## {heading}", ""]
-            for entry in entries:
-                first, *advice = map(as_text, entry)
-                lines += [f"- {first}", *(f"  - {each}" for each in advice)]
-            lines.append("")
+        if entries := listed_entries(stats, standing):
+            lines += [f"## {heading}", "", *_markdown_entries(entries, folder), ""]
     if any(map(stats.count, Standing)):
         lines += ["## What was tried", ""]
     lines += [*stats.opening.markdown_lines(stats.findings), ""]

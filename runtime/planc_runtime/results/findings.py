@@ -15,7 +15,7 @@ from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.reported_stories import ReportedStory, stories_of
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.phrases import plural, shorten
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import FINDING_ID, ResultKind
 
 _ID_LENGTH = 7
 _HEADLINE = 240
@@ -66,9 +66,13 @@ def findings_of(summary: ScenarioSummary) -> list[Finding]:
         if first.result is Result.FAILED and first.kind is not ResultKind.KNOWN_SYMPTOM:
             subject = _subject(first, summary.expectations)
             seen[subject] += 1
-            digest = sha256(repr((scenario, subject, seen[subject])).encode()).hexdigest()
-            findings.append(Finding(digest[:_ID_LENGTH], reported))
+            given = (e.data[FINDING_ID] for e in reported.checks if FINDING_ID in e.data)
+            findings.append(Finding(next(given, id_of(scenario, subject, seen[subject])), reported))
     return findings
+
+
+def id_of(*facts: object) -> str:
+    return sha256(repr(facts).encode()).hexdigest()[:_ID_LENGTH]
 
 
 def _subject(

@@ -83,6 +83,12 @@ def test_a_generated_crash_is_found_and_saved_as_a_plan(
     assert "\n  simulator 14\n" in text
     assert text.split("\nscenario ")[1].count("\n    at ") == 1
     assert (starter / "reports/hunted" / found.stem / "index.html").is_file()
+    [on_page] = json.loads((starter / "reports/hunted" / found.stem / "summary.json").read_text())[
+        "findings"
+    ]
+    link = f"[`{on_page['id']}`](hunted/{found.stem}/index.html)"
+    assert link in (starter / "reports/hunt.md").read_text()
+    assert f"finding {on_page['id']}" in (starter / "reports/hunted/junit.xml").read_text()
     assert "| crash |" in (starter / "reports/hunt.md").read_text()
     assert planc("lint").status == 0
     assert planc("fmt", "--check", "plans/found").status == 0

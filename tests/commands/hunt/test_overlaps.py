@@ -1,5 +1,6 @@
 """A hunt runs the trials that `explore together` has left out, and prints the replay."""
 
+import re
 import shlex
 import sys
 from pathlib import Path
@@ -78,6 +79,9 @@ def test_the_replay_of_a_finding_fails_until_the_fix(planc: Planc) -> None:
     done = planc("hunt")
     assert done.status == 1, done.out
     assert "none left" in done.out
+    [(name, page)] = re.findall(r"1\. (\w+)  lost data: .*\n +report: (.*)#\1\n", done.out)
+    assert f'id="{name}"' in Path(page).read_text()
+    assert f'name="finding {name}"' in Path("reports/hunted/junit.xml").read_text()
     [replay] = (e.partition("replay: ")[2] for e in done.out.splitlines() if "replay: " in e)
     arguments = shlex.split(replay)[1:]
     assert arguments[-2:] == ["--calls", "shop.scoop,shop.scoop"]

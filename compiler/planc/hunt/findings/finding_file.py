@@ -140,6 +140,7 @@ class FindingFile:
             episodes=tuple(e for each in self.scenarios for e in each.episodes),
             occasions=tuple(each.occasion for each in self.scenarios),
             replay=self.replay_command(first),
+            report=self._store.report_folder(self.path, first.number) / "index.html",
         )
 
     def fitted(self, scenario: Scenario) -> ScenarioPlan | None:

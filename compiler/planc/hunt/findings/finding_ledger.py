@@ -16,6 +16,7 @@ from planc.hunt.findings.finding_report import render_report, stored_run
 from planc.hunt.findings.finding_store import Finding, FindingStore
 from planc.hunt.findings.finding_titles import occasion_of, promise_of
 from planc.hunt.trials.trial import Episode, PlanFile
+from planc_runtime.results.findings import id_of
 
 
 class FindingObserver(Protocol):
@@ -37,6 +38,8 @@ class Ledger:
         self._met_again: dict[str, dict[tuple[EarlierScenario, Symptom], Finding]] = {}
         """For each earlier file, an entry for each scenario and symptom that has recurred."""
         self._further_causes: set[str] = set()
+        self._numbers: dict[object, dict[object, int]] = {}
+        """Several files can have one symptom, and are then told apart by their order."""
 
     # --- the findings of this hunt ----------------------------------------------------------------
 
@@ -76,18 +79,17 @@ class Ledger:
             return
         kind = f"an advisory ({advisory.name})" if advisory else "a finding"
         self.notice(f"{file.path}: the failure {scenario.occasion} has turned out to be {kind}")
-        report = self._store.report_folder(file.path, scenario.number) / "index.html"
+        # Later runs have replaced the folder of the scenario's run, but its report has a copy.
+        run = stored_run(self._store.report_folder(file.path, scenario.number))
+        stored = replace(scenario.failure, result=replace(scenario.failure.result, folder=run))
         if file.scenarios == [scenario] and self.file_for(scenario.failure) is None:
             # The path has been printed, so the file changes its kind instead of being replaced.
             file.advisory = advisory
             self.save(file)
-            self._show(self._published[file], report if report.exists() else None)
+            self._show(self._published[file], self.report(scenario, stored))
         else:
             file.scenarios.remove(scenario)
-            # The other file gets the report, because later runs have replaced the run's folder.
-            old_number, run = scenario.number, stored_run(report.parent)
-            result = replace(scenario.failure.result, folder=run)
-            scenario.failure = replace(scenario.failure, result=result)
+            old_number, scenario.failure = scenario.number, stored
             self.add(scenario)
             self.save(file)
             self._store.remove_report(file.path, old_number)
@@ -117,7 +119,9 @@ class Ledger:
             return None
         folder = self._store.report_folder(file.path, scenario.number)
         title = f"{promise_of(failure.violation)} {occasion_of(failure.trial, failure.culprit)}"
-        return render_report(failure.result.folder, folder, title, file.replay_command(scenario))
+        ids = {failure.violation.text: self._published[file].id}
+        replay = file.replay_command(scenario)
+        return render_report(failure.result.folder, folder, title, replay, ids)
 
     # --- failures that are not saved --------------------------------------------------------------
 
@@ -184,7 +188,10 @@ class Ledger:
         if entry is None:
             self._published.pop(key, None)
         else:
-            self._published[key] = entry
+            subject = entry.symptom, entry.advisory and entry.advisory.name
+            numbers = self._numbers.setdefault(subject, {})
+            number = numbers.setdefault(key, len(numbers))
+            self._published[key] = replace(entry, id=id_of(subject, number))
         # Other threads read the list meanwhile, so it is replaced in one step.
         self._entries[:] = [*self._published.values()]
 

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from planc.errors import UsageError
 from planc.hunt.findings.advisories import Advisory
+from planc.hunt.findings.failure_signature import symptom_of
 from planc.hunt.findings.finding_text import literal
 from planc.hunt.plans.plan_printer import print_plan
 from planc.hunt.trials.trial import Episode, PlanFile, Trial
@@ -53,6 +54,16 @@ class Finding:
     occasions: tuple[str, ...] = ()
     """One phrase for each of its causes, such as "when db stalls"."""
     replay: str = ""
+    id: str = ""
+    """The ledger gives it one, which does not depend on the seed or on the faults."""
+    report: Path | None = None
+    """The page of its first scenario, which may not have been rendered."""
+
+    @property
+    def symptom(self) -> tuple[object, ...]:
+        """The services that have failed, and how."""
+        base = self.trial.base
+        return tuple(sorted(base.services)), *symptom_of(self.violation, base)
 
 
 class FindingStore:

@@ -1,12 +1,13 @@
 """What the runs of `explore together` have tried and found in a hunt."""
 
 import os
+from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import NamedTuple
 
 from planc.execution.runner.violation_classification import SAFETY
+from planc.hunt.findings.listed_entry import ListedEntry
 from planc.hunt.findings.standing import Standing
-from planc_runtime.results.damage import Damage, damage_of
+from planc_runtime.results.damage import damage_of
 from planc_runtime.results.failure_text import evidence_rows, row_lines
 from planc_runtime.results.findings import findings_of
 from planc_runtime.results.summary import (
@@ -21,26 +22,19 @@ NO_TIME = "the scenario did not fit into the hunt; allow more time with `--for`"
 _UNDECIDED = (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE, ScenarioVerdict.ERROR)
 
 
-class OverlapFinding(NamedTuple):
-    standing: Standing
-    lines: list[str]
-    """The harm, and then what the user has said or can do about it."""
-    damage: Damage
-
-
 @dataclass
 class OverlapResults:
     statements: dict[str, list[str]] = field(default_factory=dict)
     """For the location of each scenario, what it has tried and left out."""
-    findings: list[OverlapFinding] = field(default_factory=list)
+    findings: list[ListedEntry] = field(default_factory=list)
     trials: int = 0
     is_undecided: bool = False
 
     def lines(self) -> list[str]:
         return [f"overlaps of {at}: {each}" for at, own in self.statements.items() for each in own]
 
-    def entries(self, standing: Standing) -> list[list[str]]:
-        return [each.lines for each in self.findings if each.standing is standing]
+    def entries(self, standing: Standing) -> list[ListedEntry]:
+        return [each for each in self.findings if each.standing is standing]
 
     def add(self, location: str, summary: ScenarioSummary, report: str) -> None:
         """Add the run of one case. `report` is the path of its page, if it has one."""
@@ -51,8 +45,11 @@ class OverlapResults:
         if counts:
             rest = f"{left} still left; allow more time with `--for`" if left else "none left"
             lines.append(f"{plural(trials, 'trial')}, {rest}")
-        found = [_finding(each, summary, report) for each in results if _is_harm(each)]
-        self.findings += found
+        found = list(_entries(summary, report))
+        for entry in found:
+            # The rows of a table share an id, and so do the calls that show one race.
+            if not (entry.id and any(each.id == entry.id for each in self.findings)):
+                self.findings.append(entry)
         has_new = any(each.standing is Standing.FINDING for each in found)
         is_undecided = summary.verdict in _UNDECIDED and not has_new
         self.is_undecided |= is_undecided
@@ -68,18 +65,19 @@ def _is_harm(result: ExpectationSummary) -> bool:
     return result.concern == SAFETY and result.result in ("failed", "xfailed")
 
 
-def _finding(result: ExpectationSummary, summary: ScenarioSummary, report: str) -> OverlapFinding:
-    lines = [f"{result.line}: {result.measured or result.text}"]
-    if result.result == "xfailed" or summary.verdict is ScenarioVerdict.XFAILED:
-        reason = result.known_bug or summary.known_bug
-        return OverlapFinding(
-            Standing.KNOWN_BUG, [*lines, f"its reason: {reason}"], damage_of(result)
-        )
-    if result.story is not None:
-        lines += row_lines(evidence_rows(result.story))
-    lines.append(f"replay: {result.data.get('replay', summary.replay)}")
-    if report:
-        own = (e for e in findings_of(summary) if result in e.reported.checks)
-        links = (os.path.join(os.path.dirname(report), each.link(summary.plan)) for each in own)
-        lines.append(f"report: {next(links, report)}")
-    return OverlapFinding(Standing.FINDING, lines, damage_of(result))
+def _entries(summary: ScenarioSummary, report: str) -> Iterator[ListedEntry]:
+    findings = findings_of(summary)
+    for result in filter(_is_harm, summary.expectations):
+        headline = f"{result.line}: {result.measured or result.text}"
+        finding = next((each for each in findings if result in each.reported.checks), None)
+        if result.result == "xfailed" or summary.verdict is ScenarioVerdict.XFAILED:
+            reason = f"its reason: {result.known_bug or summary.known_bug}"
+            yield ListedEntry(Standing.KNOWN_BUG, damage_of(result), headline, [reason])
+            continue
+        rows = evidence_rows(result.story) if result.story else []
+        details = [*row_lines(rows), f"replay: {result.data.get('replay', summary.replay)}"]
+        entry = ListedEntry(Standing.FINDING, damage_of(result), headline, details, report=report)
+        if finding is not None:
+            link = report and os.path.join(os.path.dirname(report), finding.link(summary.plan))
+            entry = entry._replace(id=finding.id, report=link)
+        yield entry

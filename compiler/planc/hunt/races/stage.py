@@ -80,5 +80,5 @@ class OverlapStage:
             summary = ScenarioSummary.read(folder)
             if any(each.kind is ResultKind.ABORTED for each in summary.expectations):
                 runner.stats.abort_reason = summary.because.partition("\n")[0]
-            page = render_report(folder, next(self._pages), summary.title, summary.replay)
+            page = render_report(folder, next(self._pages), summary.title, summary.replay, {})
             results.add(scenario.location, summary, os.path.relpath(page) if page else "")
