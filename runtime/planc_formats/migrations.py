@@ -55,10 +55,20 @@ def _summary_2(summary: Document) -> None:
     for result in results:
         if result.get("story"):
             result["story"] = _reworded(result["story"])
-        if result.get("kind") == "race":
-            result["data"].setdefault("telling", result["data"].get("side_by_side"))
+        data = result.get("data", {})
+        for race in (data, *data.get("differences", ())):
+            if "side_by_side" in race:
+                _complete_race(race)
     # Without its time, an exit cannot be put among the other failures. It explains them best.
     results.sort(key=lambda each: each.get("kind") != "unexpected_exit" or "at" in each)
+
+
+def _complete_race(race: Document) -> None:
+    """Up to release 0.12, no statement had a role, and the damaged rows were only lines of text."""
+    race.setdefault("telling", race["side_by_side"])
+    race.setdefault("roles", ["" for _ in race["side_by_side"][1:-1]])
+    race.setdefault("damaged_rows", [])
+    race.setdefault("other_evidence", race["rows"])
 
 
 def _add_kinds(summary: Document) -> None:

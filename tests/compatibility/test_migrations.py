@@ -5,6 +5,7 @@ import json
 import pytest
 
 from planc.init.printing.merging.checksums import Checksums
+from planc_runtime.report.race_picture import race_picture
 from planc_runtime.results.carried_results import read_carried
 from planc_runtime.results.events import read_events
 from planc_runtime.results.failure_order import in_order_seen
@@ -63,6 +64,21 @@ def test_a_race_without_an_excerpt_is_told_whole(tmp_path):
     [result] = read(tmp_path, version=2, reasons=[], expectations=[race]).expectations
 
     assert story_of(result, []).order == ["A: INSERT t"]
+
+
+def test_a_race_without_roles_is_drawn_whole_beside_its_lines_of_text(tmp_path):
+    lines = [["A: POST /a", "B: POST /b"], ["", "INSERT t"], ["-> 200", "-> 201"]]
+    data = {"side_by_side": lines, "telling": lines, "rows": ["now: 2 rows"], "replay": ""}
+    results = [
+        failure("call a", kind="race", data=data),
+        failure("explore together", data={"differences": [data]}),
+    ]
+
+    race, block = read(tmp_path, version=2, reasons=[], expectations=results).expectations
+
+    for picture in map(race_picture, (race.data, *block.data["differences"])):
+        assert picture.sections == [(False, [(1, "B", "INSERT t", "")])]
+        assert (picture.damaged_rows, picture.other_evidence) == ([], ["now: 2 rows"])
 
 
 def test_a_carried_summary_is_converted_too(tmp_path):

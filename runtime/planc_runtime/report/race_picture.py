@@ -7,6 +7,8 @@ from typing import Any, NamedTuple
 
 class Step(NamedTuple):
     lane: int
+    letter: str
+    """The name of its call, for a reader who does not see the lanes. A lone call has none."""
     text: str
     role: str | None
     """None if it has no part in the damage."""
@@ -22,12 +24,11 @@ class RacePicture(NamedTuple):
 
 
 def race_picture(data: Mapping[str, Any]) -> RacePicture:
-    """The summaries of earlier releases have no roles, and their rows only as lines of text."""
     requests, *lines, responses = data["side_by_side"]
-    roles = data.get("roles", [""] * len(lines))
+    letters = ("A", "B") if requests[1:] else ("",)
     steps = (
-        Step(lane, text, role)
-        for line, role in zip(lines, roles, strict=True)
+        Step(lane, letters[lane], text, role)
+        for line, role in zip(lines, data["roles"], strict=True)
         for lane, text in enumerate(line)
         if text
     )
@@ -35,7 +36,7 @@ def race_picture(data: Mapping[str, Any]) -> RacePicture:
     return RacePicture(
         requests,
         [(is_folded, list(group)) for is_folded, group in groups],
-        responses,
-        data.get("damaged_rows", ()),
-        data.get("other_evidence", data["rows"]),
+        [f"{a} {b}".lstrip() for a, b in zip(letters, responses, strict=True)],
+        data["damaged_rows"],
+        data["other_evidence"],
     )

@@ -24,6 +24,8 @@ def race(table: str, result: str = "failed", harm: str = "", line: int = 34) -> 
             "side_by_side": [requests, [f"SELECT 1 FROM {table}", ""], write, responses],
             "roles": [None, "write"],
             "rows": rows,
+            "damaged_rows": [],
+            "other_evidence": rows,
             "xfails": [f'xfail {harm} by shop.add_{table} in "{table}" "REASON"'] if harm else [],
             "replay": f"planc run --calls shop.add_{table}",
         },

@@ -196,7 +196,10 @@ def test_one_click_leads_from_the_index_to_any_of_fifty_findings(page: Any, tmp_
 
     page.get_by_role("link", name="both are stored in t40").click()
 
-    sync_api.expect(page.locator(".lane-1", has_text="INSERT INTO t40")).to_be_in_viewport()
+    write = page.locator(".lane-1", has_text="INSERT INTO t40")
+    sync_api.expect(write).to_be_in_viewport()
+    # Neither a screen reader nor a narrow screen shows a lane by its position.
+    assert "B: write" in write.aria_snapshot()
     assert page.locator("details.found[open]").count() == 2
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
 
