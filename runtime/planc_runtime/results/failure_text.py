@@ -52,6 +52,8 @@ class Line(NamedTuple):
 def reported_rows(reported: ReportedStory) -> list[Row]:
     """Return the rows of a story, and then those of the other checks that have seen it."""
     rows, others = story_rows(reported.story), [each.story for each in reported.also]
+    if reported.rounds[0].kind is ResultKind.RACE:
+        return _rows_of_race(reported.story, others)
     for each in others[:_IN_FULL]:
         promise = f"  {each.promise}\n" if len(each.promise) <= _BRIEF else " "
         measured = f": {each.measured}" if len(each.measured) <= _BRIEF else ""
@@ -62,6 +64,14 @@ def reported_rows(reported: ReportedStory) -> list[Row]:
     if more := others[_IN_FULL:]:
         rows.append(Row("also", f"and {', '.join(each.line for each in more)}"))
     return rows
+
+
+def _rows_of_race(story: Story, others: Sequence[Story]) -> list[Row]:
+    """A known bug needs the `xfail` line of each call that shows it."""
+    xfails = dict.fromkeys(line for each in (story, *others) for line in each.xfails)
+    rows = story_rows(story.model_copy(update={"xfails": list(xfails)}))
+    also = [Row("also", f"{each.line}: {each.measured}") for each in others]
+    return sorted([*rows, *also], key=lambda row: row.label == _ACCEPT)
 
 
 def story_rows(story: Story) -> list[Row]:

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.story import Story
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
-from planc_vocabulary.result_kinds import DIFFERENCES, ResultKind
+from planc_vocabulary.result_kinds import CAUSE, DIFFERENCES, ResultKind
 lazy from planc_runtime.results.damage import damage_of
 lazy from planc_runtime.results.failure_order import in_order_seen
 lazy from planc_runtime.results.story_builder import stories_of_differences, story_of
@@ -79,16 +79,30 @@ def stories_of(summary: ScenarioSummary) -> list[ReportedStory]:
         # The faults and the errors of a scenario's other run are not stored.
         faults, errors = ([], []) if first.run else (summary.faults, summary.errors)
         story = first.story or story_of(first, faults, errors)
-        alike = (
-            e
-            for e in reported
-            if (e.rounds[0].run, e.rounds[0].result) == (first.run, first.result)
-        )
-        if same := next((each for each in alike if story.has_cause_of(each.story)), None):
-            same.also.append(ReportedStory(story, rounds))
+        new = ReportedStory(story, rounds)
+        if same := next((each for each in reported if _has_cause_of(new, each)), None):
+            same.also.append(new)
         else:
-            reported.append(ReportedStory(story, rounds))
-    return sorted(reported, key=_place)
+            reported.append(new)
+    return sorted(map(_led_by_worst_race, reported), key=_place)
+
+
+def _has_cause_of(new: ReportedStory, earlier: ReportedStory) -> bool:
+    own, other = new.rounds[0], earlier.rounds[0]
+    if (own.run, own.result) != (other.run, other.result):
+        return False
+    if CAUSE in own.data:
+        return bool(own.data[CAUSE] == other.data.get(CAUSE))
+    return new.story.has_cause_of(earlier.story)
+
+
+def _led_by_worst_race(reported: ReportedStory) -> ReportedStory:
+    """Each trial of a race has its own picture, which must be that of the headline."""
+    if reported.rounds[0].kind is not ResultKind.RACE:
+        return reported
+    trials = [ReportedStory(reported.story, reported.rounds), *reported.also]
+    worst, *others = sorted(trials, key=lambda each: damage_of(each.rounds[0]).rank)
+    return ReportedStory(worst.story, worst.rounds, others)
 
 
 def _place(reported: ReportedStory) -> tuple[int, int]:

@@ -26,7 +26,7 @@ from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.format_versions import SUMMARY
 from planc_vocabulary.implied_checks import NO_EXIT
 from planc_vocabulary.phrases import plural
-from planc_vocabulary.result_kinds import LOST, Excused, ResultKind, Routine
+from planc_vocabulary.result_kinds import CAUSE, LOST, Excused, ResultKind, Routine
 from planc_vocabulary.rolled_back import FLUSH
 from planc_vocabulary.scenario_runs import Run
 
@@ -435,9 +435,14 @@ class ScenarioSummary(Record):
 
     @property
     def failure_count(self) -> int:
-        """One call may cause several races. The rounds of any other line count once."""
-        failed = (each for each in self.expectations if each.result is Result.FAILED)
-        return len({(e.line, e.measured if e.kind is ResultKind.RACE else "") for e in failed})
+        """A race counts once for each cause, and the rounds of any other line count once."""
+
+        def subject(each: ExpectationSummary) -> object:
+            if each.kind is not ResultKind.RACE:
+                return each.line
+            return each.data.get(CAUSE, (each.line, each.measured))
+
+        return len({subject(each) for each in self.expectations if each.result is Result.FAILED})
 
     @property
     def build_failed(self) -> bool:

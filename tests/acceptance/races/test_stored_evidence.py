@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from planc_runtime.races.explain.damaged_rows import worst_first
+from planc_runtime.races.explain.finding_text import headline, target
 from planc_runtime.races.explain.remedies import remedy_for
 from planc_runtime.races.explain.results import results_of
 from planc_runtime.races.explain.statement_order import Role, short_steps, whole_steps
@@ -61,11 +62,15 @@ def test_a_marked_statement_is_whole_in_the_report():
     assert read.text.startswith(f"select {columns} from members")
 
 
-def test_a_wrong_row_comes_before_a_counter():
+@pytest.mark.parametrize("counterparts", [(), [Place(Aspect.CELL, "carts", "id = 1", "items")]])
+def test_a_wrong_row_comes_before_a_counter(counterparts):
     alarm = alarm_of(f"{BUG}effects_and_half_writes_mutex")
     counter, rows = alarm.places[0], Place(Aspect.ADDED, "orders")
 
-    assert worst_first(replace(alarm, kind=Harm.NOT_SERIAL, places=[counter, rows]))[0] == rows
+    alarm = replace(alarm, kind=Harm.NOT_SERIAL, places=[counter, rows], counterparts=counterparts)
+
+    assert "overlap, the table orders is as after" in headline(alarm)
+    assert target(alarm).endswith('in "orders"')
 
 
 def test_a_durable_commit_is_no_remedy_for_a_write_whose_commit_has_lasted():

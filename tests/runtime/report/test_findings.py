@@ -14,11 +14,12 @@ from tests.runtime.report.races import race, races
 from tests.runtime.report.test_junit import parse
 
 from planc_runtime.report import assemble
-from planc_runtime.results.damage import Damage
-from planc_runtime.results.failure_text import failure_lines, failure_text
+from planc_runtime.results.damage import Damage, damage_of
+from planc_runtime.results.failure_text import failure_lines, failure_text, finding_text
 from planc_runtime.results.findings import findings_of
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.overlaps import Harm
+from planc_vocabulary.result_kinds import CAUSE
 
 
 def check(text: str, line: int = 40, **fields: object) -> ExpectationSummary:
@@ -86,6 +87,25 @@ def test_checks_with_one_cause_are_one_finding_that_names_the_worst_damage() -> 
     lost = check("expect nothing is lost", measured="9 lost", symptom="lost", witness=stale.witness)
     [finding] = findings_of(summary(**failed(expectations=[stale, lost])))
     assert (finding.damage, finding.headline) == ("lost data", "expect nothing is lost: 9 lost")
+
+
+@settings(max_examples=25, deadline=None)
+@given(st.lists(st.sampled_from([None, "a", "b", "c"]), min_size=1, max_size=len(Harm)))
+def test_races_with_one_cause_are_one_finding_that_hides_none(causes: list[str | None]) -> None:
+    results = races(len(causes))
+    for result, cause in zip(results, causes, strict=True):
+        result.data |= {CAUSE: cause} if cause else {}
+    scenario = summary(**failed(expectations=results))
+
+    findings = findings_of(scenario)
+
+    assert len(findings) == scenario.failure_count == len({*causes} - {None}) + causes.count(None)
+    assert sum(len(each.reported.checks) for each in findings) == len(results)
+    for finding in findings:
+        text, checks = finding_text(finding), finding.reported.checks
+        assert finding.damage.rank == min(damage_of(each).rank for each in checks)
+        assert finding.headline == finding.reported.story.measured
+        assert all(each.line in text and each.data["xfails"][0] in text for each in checks)
 
 
 @pytest.mark.parametrize("verdict", ["xfailed", "inconclusive", "error"])

@@ -8,7 +8,7 @@ from planc.execution.runner.violation_classification import SAFETY
 from planc.hunt.findings.listed_entry import ListedEntry
 from planc.hunt.findings.standing import Standing
 from planc_runtime.results.damage import damage_of
-from planc_runtime.results.failure_text import evidence_rows, row_lines
+from planc_runtime.results.failure_text import reported_rows, row_lines
 from planc_runtime.results.findings import findings_of
 from planc_runtime.results.summary import (
     ExpectationSummary,
@@ -47,7 +47,7 @@ class OverlapResults:
             lines.append(f"{plural(trials, 'trial')}, {rest}")
         found = list(_entries(summary, report))
         for entry in found:
-            # The rows of a table share an id, and so do the calls that show one race.
+            # The rows of a table share an id.
             if not (entry.id and any(each.id == entry.id for each in self.findings)):
                 self.findings.append(entry)
         has_new = any(each.standing is Standing.FINDING for each in found)
@@ -74,8 +74,11 @@ def _entries(summary: ScenarioSummary, report: str) -> Iterator[ListedEntry]:
             reason = f"its reason: {result.known_bug or summary.known_bug}"
             yield ListedEntry(Standing.KNOWN_BUG, damage_of(result), headline, [reason])
             continue
-        rows = evidence_rows(result.story) if result.story else []
-        details = [*row_lines(rows), f"replay: {result.data.get('replay', summary.replay)}"]
+        if finding is not None and result is not finding.reported.rounds[0]:
+            continue
+        rows = reported_rows(finding.reported) if finding else []
+        evidence = row_lines(row for row in rows if row.label != "measured")
+        details = [*evidence, f"replay: {result.data.get('replay', summary.replay)}"]
         entry = ListedEntry(Standing.FINDING, damage_of(result), headline, details, report=report)
         if finding is not None:
             link = report and os.path.join(os.path.dirname(report), finding.link(summary.plan))

@@ -37,7 +37,7 @@ def worst_first(alarm: Alarm) -> list[Place]:
 
     The other harms are named after their first place, which therefore stays first.
     """
-    if alarm.kind not in (Harm.NOT_SERIAL, Harm.BOTH_SUCCEED) or alarm.counterparts:
+    if alarm.kind not in (Harm.NOT_SERIAL, Harm.BOTH_SUCCEED):
         return list(alarm.places)
     runs = (alarm.run, *alarm.references.values())
 

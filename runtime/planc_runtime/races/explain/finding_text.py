@@ -240,7 +240,7 @@ def _lifetime(seconds_left: float | None) -> Iterator[str]:
 
 
 def target(alarm: Alarm) -> str:
-    return target_text(alarm.culprit.call.name, alarm.tables)
+    return target_text(alarm.culprit.call.name, [each.table for each in worst_first(alarm)])
 
 
 def target_text(call: str, tables: Sequence[str]) -> str:

@@ -15,13 +15,16 @@ from planc_runtime.races.explain.notes import notes_on
 from planc_runtime.races.explain.statement_order import short_steps, side_by_side, whole_steps
 from planc_runtime.races.explain.trial_list import row_of
 from planc_runtime.races.judge.alarms import Alarm, Excuse
+from planc_runtime.races.judge.causes import cause_of
 from planc_runtime.races.judge.conclusion import Conclusion, InvariantResult, RaceFinding
 from planc_runtime.races.record.calls import StudiedCall
 from planc_runtime.races.record.entries import BlockFacts
 from planc_runtime.races.record.trials import Method
+from planc_runtime.results.findings import id_of
 from planc_vocabulary.overlaps import ADVISORY, Harm
 from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import (
+    CAUSE,
     DIFFERENCES,
     OTHER_DOUBTS,
     REFUSED_CALL,
@@ -199,6 +202,8 @@ def _race_data(alarm: Alarm, block: BlockFacts) -> dict[str, Any]:
         "rows": list(finding_text.rows(alarm)),
         "logged": list(alarm.logged),
     }
+    if cause := cause_of(alarm):
+        data[CAUSE] = id_of(*sorted(cause))
     if alarm.is_of_first_stack:
         data[VIOLATED_AT] = alarm.run.answered
     if alarm.trial.incident is not None:

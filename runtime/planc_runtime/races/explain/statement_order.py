@@ -1,9 +1,8 @@
 """The statements of an alarm's calls in their order, with the part that each has in the damage."""
 
 import re
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator
 from enum import StrEnum
-from itertools import product
 from typing import NamedTuple
 
 from planc_runtime.clients.exchange_text import exchange_of
@@ -11,6 +10,7 @@ from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.plan.values.excerpts import EXAMINED, excerpt, long_excerpt
 from planc_runtime.races.explain.damaged_rows import worst_first
 from planc_runtime.races.judge.alarms import Alarm
+from planc_runtime.races.judge.causes import in_lane, main_writes, overtakings
 from planc_runtime.races.record.changes import Aspect
 from planc_runtime.races.record.sql_traces import mentions, named_in
 from planc_runtime.races.record.trials import Method
@@ -122,7 +122,7 @@ def _roles(alarm: Alarm) -> dict[int, Role]:
 
 def _causes(alarm: Alarm) -> dict[int, Role]:
     lanes = range(len(alarm.run.replies))
-    failed = [*[at for at, e in _in_lane(alarm, lane) if e.has_failed][:1] for lane in lanes]
+    failed = [*[at for at, e in in_lane(alarm, lane) if e.has_failed][:1] for lane in lanes]
     places = [e for e in (*worst_first(alarm), *alarm.counterparts) if e.aspect is not Aspect.SENT]
     damaged = list(dict.fromkeys(each.table for each in places))[:_MARKED_TABLES]
     # The held read may concern another table: a check of `stock` can cause a duplicate in `orders`.
@@ -131,34 +131,13 @@ def _causes(alarm: Alarm) -> dict[int, Role]:
     )
     checked = sorted(named_in(checks, alarm.run.change.tables))[:_MARKED_TABLES]
     tables = list(dict.fromkeys((*damaged, *checked)))
-    writes: dict[tuple[int, str], int] = {}
-    for lane, table in product(lanes, tables):
-        own = {at: e for at, e in _in_lane(alarm, lane) if e.changes and mentions(e, [table])}
-        columns = [each.column for each in places if each.table == table and each.column]
-        if own:
-            writes[lane, table] = min(own, key=lambda at: not mentions(own[at], columns))
+    writes = main_writes(alarm, tables)
     # Which transaction of SQLite has changed a table cannot be seen.
     unseen = [at for at, (_, each) in enumerate(alarm.order) if each.changes and each.is_embedded]
     roles = dict.fromkeys((*writes.values(), *unseen[:_SHOWN_STATEMENTS]), Role.WRITE)
-    for lane, table in product(lanes, tables):
-        roles |= _outdated_read(alarm, lane, table, writes)
+    for read, write, _ in (each for table in tables for each in overtakings(alarm, table)):
+        roles |= {read: Role.READ, write: Role.OVERTAKING_WRITE}
     return roles | dict.fromkeys(failed, Role.FAILED)
-
-
-def _outdated_read(
-    alarm: Alarm, lane: int, table: str, writes: Mapping[tuple[int, str], int]
-) -> dict[int, Role]:
-    """Return the read of a call after which the other one has written first, and that write."""
-    overtaking = writes.get((1 - lane, table))
-    if overtaking is None or writes.get((lane, table), overtaking) < overtaking:
-        return {}
-    earlier = ((at, e) for at, e in _in_lane(alarm, lane) if at < overtaking and e.sql)
-    reads = [at for at, e in earlier if not (e.changes or e.has_failed) and mentions(e, [table])]
-    return {reads[-1]: Role.READ, overtaking: Role.OVERTAKING_WRITE} if reads else {}
-
-
-def _in_lane(alarm: Alarm, lane: int) -> Iterator[tuple[int, SqlStatement]]:
-    return ((at, each) for at, (index, each) in enumerate(alarm.order) if index == lane)
 
 
 def _sql(statement: SqlStatement, *, is_whole: bool, is_folded: bool) -> str:
