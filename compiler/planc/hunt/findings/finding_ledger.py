@@ -39,7 +39,7 @@ class Ledger:
         """For each earlier file, an entry for each scenario and symptom that has recurred."""
         self._further_causes: set[str] = set()
         self._numbers: dict[object, dict[object, int]] = {}
-        """Several files can have one symptom, and are then told apart by their order."""
+        """Several files can have one symptom, so each gets a number in its order."""
 
     # --- the findings of this hunt ----------------------------------------------------------------
 

@@ -6,7 +6,6 @@ from pathlib import Path
 
 from planc_host.written_files.changes import copy_listed, discard_listed
 from planc_runtime.errors import PlancError
-from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.result_kinds import FINDING_ID
 lazy from planc_runtime.report import analyze, read_run, render
@@ -24,7 +23,7 @@ def render_report(
     if run is None or (summary := ScenarioSummary.find(run)) is None:
         return None
     for result in summary.expectations:
-        if result.result is Result.FAILED and result.text in ids:
+        if result.result == "failed" and result.text in ids:
             result.data[FINDING_ID] = ids[result.text]
     # The run may have been moved, so its own path need not have the layout of a report.
     folder = reports / summary.plan / "scenarios" / run.name
