@@ -66,6 +66,7 @@ def _summary_2(summary: Document) -> None:
 def _complete_race(race: Document) -> None:
     """Up to release 0.12, no statement had a role, and the damaged rows were only lines of text."""
     race.setdefault("telling", race["side_by_side"])
+    race.setdefault("calls", ["" for _ in race["side_by_side"][0]])
     race.setdefault("roles", ["" for _ in race["side_by_side"][1:-1]])
     race.setdefault("damaged_rows", [])
     race.setdefault("other_evidence", race["rows"])

@@ -77,7 +77,7 @@ def test_a_race_without_roles_is_drawn_whole_beside_its_lines_of_text(tmp_path):
     race, block = read(tmp_path, version=2, reasons=[], expectations=results).expectations
 
     for picture in map(race_picture, (race.data, *block.data["differences"])):
-        assert picture.sections == [(False, [(1, "B", "INSERT t", "")])]
+        assert picture.sections == [(False, [(1, "B:", "INSERT t", "")])]
         assert (picture.damaged_rows, picture.other_evidence) == ([], ["now: 2 rows"])
 
 

@@ -13,11 +13,15 @@ SQLite runs inside the service, so its SQL is not visible. Each of its write tra
 a `BEGIN`, which can be held before it has the lock, and a `COMMIT` that changes and commits.
 """
 
+import re
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from typing import Protocol, runtime_checkable
 
 from planc_vocabulary.sql_errors import Dialect
+
+COLUMN_LIST = re.compile(r"(?is)(?<=^select ).{24,}?(?= from )")
+"""The long list of columns in a query, which evidence folds. It decides nothing."""
 
 
 @dataclass(frozen=True, slots=True)

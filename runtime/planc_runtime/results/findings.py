@@ -39,6 +39,11 @@ class Finding:
         return self.reported.worst.line
 
     @property
+    def lines(self) -> list[str]:
+        """`line`, and then those of the other checks or calls that show it."""
+        return list(dict.fromkeys((self.line, *(each.line for each in self.reported.checks))))
+
+    @property
     def is_race(self) -> bool:
         return self.reported.worst.kind is ResultKind.RACE
 

@@ -6,8 +6,9 @@ from dataclasses import replace
 
 import pytest
 
+from planc_runtime.history.operation_kinds import STOPPED_AT
 from planc_runtime.races.explain.damaged_rows import worst_first
-from planc_runtime.races.explain.finding_text import headline, target
+from planc_runtime.races.explain.finding_text import headline, other_evidence, target
 from planc_runtime.races.explain.remedies import remedy_for
 from planc_runtime.races.explain.results import results_of
 from planc_runtime.races.explain.statement_order import Role, short_steps, whole_steps
@@ -73,6 +74,32 @@ def test_a_wrong_row_comes_before_a_counter(counterparts):
     assert target(alarm).endswith('in "orders"')
 
 
+def test_the_last_change_of_each_call_is_marked():
+    [conclusion] = store.conclusions("each_bug_is_one_finding_postgres")
+    alarm = next(each.alarm for each in conclusion.findings if each.alarm.tables == ["notes"])
+
+    writes = [(e.lane, e.text.split()[0]) for e in short_steps(alarm) if "write" in e.role]
+
+    assert writes == [(1, "delete"), (1, "insert"), (0, "delete"), (0, "insert")]
+
+
+def test_an_index_is_no_remedy_if_each_table_alone_is_as_in_series():
+    alarm = alarm_of(f"{BUG}effects_and_half_writes_stated_total")
+
+    assert "index" not in remedy_for(alarm)
+    assert "index" in remedy_for(replace(alarm, counterparts=()))
+
+
+def test_a_form_that_has_not_reached_its_write_says_so():
+    alarm = alarm_of(f"{BUG}effects_and_half_writes_mutex")
+    first, second = alarm.run.replies
+    stopped = replace(alarm.run, replies=[first, replace(second, extra={STOPPED_AT: 0})])
+
+    added = {*other_evidence(replace(alarm, run=stopped))} - {*other_evidence(alarm)}
+
+    assert added == {f"{alarm.calls[1]} has stopped at this request, which is its first"}
+
+
 def test_a_durable_commit_is_no_remedy_for_a_write_whose_commit_has_lasted():
     alarm = alarm_of("an_incident_that_breaks_the_job_of_another_write_fails")
     stored = alarm_of(f"{BUG}effects_and_half_writes_mutex").run.change
@@ -93,6 +120,21 @@ def test_the_trials_left_out_are_those_of_the_table():
     counts = re.findall(r"left out: (\d+) of (\d+) trials", "\n".join(claim.verdict.remarks))
 
     assert counts == [(str(table["left out"]), str(table.total()))]
+
+
+def test_a_finding_has_a_time_on_the_timeline_or_names_the_logs_of_its_stack():
+    [conclusion] = store.conclusions(
+        "two_stacks_run_the_trials_of_one_and_find_the_same_postgres.2"
+    )
+    races = (each.claim.verdict.data for each in results_of(conclusion))
+
+    places = {
+        ("violated_at" in data, "stack-2/" in "".join(data["other_evidence"]))
+        for data in races
+        if "roles" in data
+    }
+
+    assert places == {(True, False), (False, True)}
 
 
 def test_two_stacks_make_each_remark_once():

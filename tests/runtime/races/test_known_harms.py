@@ -137,7 +137,11 @@ def test_a_stale_read_names_only_a_cache_that_was_seen(seconds_left, is_cached, 
         Mock(is_cached=is_cached), None, ("count",), ["1"], ["2"], seconds_left
     )
     alarm = replace(
-        LOST, kind=Harm.STALE_READ, run=Mock(writes=()), places=(), discrepancy=discrepancy
+        LOST,
+        kind=Harm.STALE_READ,
+        run=Mock(writes=(), replies=()),
+        places=(),
+        discrepancy=discrepancy,
     )
 
     _field, _in_series, _now, *advice = finding_text.rows(alarm)
@@ -153,7 +157,7 @@ def test_evidence_shows_a_list_as_it_is_stored_from_its_first_difference():
             {"lists": TableRows(("id",), [{"id": 1, "states": ["VALID"] * 6 + [*each]}])}
             for each in (["VALID", "VALID"], last)
         )
-        return Mock(change=change_between(before, after), writes=())
+        return Mock(change=change_between(before, after), writes=(), replies=())
 
     references = {"A, then B": run_that_leaves("SUSPENDED", "GONE")}
     place = Place(Aspect.CELL, "lists", "id = 1", "states")

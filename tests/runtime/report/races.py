@@ -19,6 +19,7 @@ def race(table: str, result: str = "failed", harm: str = "", line: int = 34) -> 
         evidence=rows,
         at=30.0,
         data={
+            "calls": ["shop.add", "shop.put"],
             "tables": [table],
             "telling": [requests, write, responses],
             "side_by_side": [requests, [f"SELECT 1 FROM {table}", ""], write, responses],

@@ -185,6 +185,20 @@ def test_a_page_tells_each_race_once(page: Any, tmp_path: Path) -> None:
         assert [shown.count(start + table) for table in ("users", "orders", "carts")] == [1, 1, 1]
 
 
+def test_a_query_shows_its_table_and_unfolds_its_columns(page: Any, tmp_path: Path) -> None:
+    columns, result = ", ".join(f"users.column_{number}" for number in range(99)), race("users")
+    result.data["side_by_side"][1] = [f"SELECT {columns} FROM users WHERE id = 7", ""]
+    result.data["roles"][0] = "read"
+    page.set_viewport_size(PHONE)
+    page.goto(page_of(tmp_path, **failed(expectations=[result])))
+
+    sync_api.expect(page.get_by_text("FROM users WHERE id = 7")).to_be_in_viewport()
+    assert page.locator(".requests b").all_inner_texts() == ["A: shop.add", "B: shop.put"]
+    page.locator(".columns summary").click()
+    assert columns in page.locator(".step[data-role=read]").inner_text()
+    assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
+
+
 def test_one_click_leads_from_the_index_to_any_of_fifty_findings(page: Any, tmp_path: Path) -> None:
     page_of(tmp_path, **failed(expectations=races(50)))
     page.set_viewport_size(PHONE)

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from math import inf
 
 from planc_runtime.clients.exchange_text import exchange_of
+from planc_runtime.history.operation_kinds import STOPPED_AT
 from planc_runtime.plan.values.excerpts import excerpt
 from planc_runtime.races.explain.damaged_rows import damaged_rows, worst_first
 from planc_runtime.races.explain.remedies import has_lost_job, outlives_deletion, remedy_for
@@ -77,7 +78,7 @@ def _occasion(alarm: Alarm) -> str:
 
 
 def _consequence(alarm: Alarm) -> str:
-    place = _name_of(worst_first(alarm)[0]) if alarm.places else _wrong_response(alarm)
+    place = _worst_place(alarm) if alarm.places else _wrong_response(alarm)
     read = alarm.discrepancy.read.call.name if alarm.discrepancy else ""
     if isinstance(kind := alarm.kind, Violation):
         return f"the invariant is false: {kind.measured}"
@@ -163,6 +164,13 @@ def _consequence(alarm: Alarm) -> str:
             return "it leaves a part of its rows, which breaks no read of the block"
 
 
+def _worst_place(alarm: Alarm) -> str:
+    """If several columns of a new row follow one serial order, none of them is the wrong one."""
+    worst, *others = worst_first(alarm)
+    is_in_new_row = worst.aspect is Aspect.VALUES and any(e.part == worst.part for e in others)
+    return _name_of(worst.part if alarm.counterparts and is_in_new_row else worst)
+
+
 def _wrong_response(alarm: Alarm) -> str:
     """A read that follows the trial may have got it, instead of one of the trial's own calls."""
     call = alarm.discrepancy.read if alarm.discrepancy else next(iter(alarm.broken), None)
@@ -215,6 +223,9 @@ def rows(alarm: Alarm) -> Iterator[str]:
 
 def other_evidence(alarm: Alarm) -> Iterator[str]:
     """Yield what the reads have returned, and the remedy."""
+    for write, reply in zip(alarm.run.writes, alarm.run.replies, strict=True):
+        if (reply.extra or {}).get(STOPPED_AT) == 0:
+            yield f"{write.entry.call.name} has stopped at this request, which is its first"
     for reply in list(alarm.broken.values())[:1]:
         exchange = exchange_of(reply)
         yield f"from then on, {exchange.request} gets {shorten(exchange.response, _WIDTH)}"

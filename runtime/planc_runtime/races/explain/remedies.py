@@ -81,6 +81,9 @@ def _remedy(alarm: Alarm, harm: Harm) -> str:
         remedy = "hand the job to its worker only after the commit"
     elif harm is Harm.DUPLICATE and alarm.places[0].aspect is Aspect.CELL:
         remedy = _REMEDIES[Harm.BOTH_SUCCEED]
+    elif harm is Harm.NOT_SERIAL and alarm.counterparts:
+        # Each table alone is as in series, so no index can refuse it.
+        remedy = "read the rows that the write depends on {lock}"
     is_sqlite = any(each.is_embedded for each in alarm.culprit.statements)
     return remedy.format(lock="after BEGIN IMMEDIATE" if is_sqlite else "with FOR UPDATE")
 

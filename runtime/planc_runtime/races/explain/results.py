@@ -204,8 +204,13 @@ def _race_data(alarm: Alarm, block: BlockFacts) -> dict[str, Any]:
     }
     if cause := cause_of(alarm):
         data[CAUSE] = id_of(*sorted(cause))
-    if alarm.is_of_first_stack:
+    if alarm.stack == 1:
         data[VIOLATED_AT] = alarm.run.answered
+    else:
+        data["other_evidence"].append(
+            "a further stack ran this trial, so the timeline does not have it: "
+            f"its logs are in stack-{alarm.stack}/ of the scenario's folder"
+        )
     if alarm.trial.incident is not None:
         data["incident"] = alarm.trial.incident.text
     return data

@@ -3,14 +3,15 @@
 import re
 from collections.abc import Collection, Iterator
 from enum import StrEnum
+from itertools import product
 from typing import NamedTuple
 
 from planc_runtime.clients.exchange_text import exchange_of
-from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.interfaces.sql_statements import COLUMN_LIST, SqlStatement
 from planc_runtime.plan.values.excerpts import EXAMINED, excerpt, long_excerpt
 from planc_runtime.races.explain.damaged_rows import worst_first
 from planc_runtime.races.judge.alarms import Alarm
-from planc_runtime.races.judge.causes import in_lane, main_writes, overtakings
+from planc_runtime.races.judge.causes import changes_of, in_lane, overtakings
 from planc_runtime.races.record.changes import Aspect
 from planc_runtime.races.record.sql_traces import mentions, named_in
 from planc_runtime.races.record.trials import Method
@@ -19,7 +20,6 @@ from planc_vocabulary.phrases import shorten
 _LINE = 61
 """What a terminal leaves for a statement. An UPDATE gets more, since its values show the harm."""
 _SHOWN_STATEMENTS, _STORED_STATEMENTS, _MARKED_TABLES = 6, 200, 2
-_COLUMN_LIST = re.compile(r"(?is)(?<=^select ).{24,}?(?= from )")
 _COMMENT = re.compile(r"(?ms)^[ \t]*--[^\n]*|/\*.*?\*/")
 _QUOTING = re.compile(r"""('[^']*')|["`]\w+["`]\.|["`]""")
 """The quotes and table prefixes of an ORM, outside the literals."""
@@ -125,16 +125,18 @@ def _causes(alarm: Alarm) -> dict[int, Role]:
     failed = [*[at for at, e in in_lane(alarm, lane) if e.has_failed][:1] for lane in lanes]
     places = [e for e in (*worst_first(alarm), *alarm.counterparts) if e.aspect is not Aspect.SENT]
     damaged = list(dict.fromkeys(each.table for each in places))[:_MARKED_TABLES]
-    # The held read may concern another table: a check of `stock` can cause a duplicate in `orders`.
-    checks = (
-        each for at, (_, each) in enumerate(alarm.order) if each == alarm.held or at in failed
-    )
-    checked = sorted(named_in(checks, alarm.run.change.tables))[:_MARKED_TABLES]
-    tables = list(dict.fromkeys((*damaged, *checked)))
-    writes = main_writes(alarm, tables)
+    tables = damaged
+    if not any(next(overtakings(alarm, table), None) for table in damaged):
+        # The held read may concern another table: a check of `stock` can duplicate an order.
+        checks = (e for at, (_, e) in enumerate(alarm.order) if e == alarm.held or at in failed)
+        checked = sorted(named_in(checks, alarm.run.change.tables))[:_MARKED_TABLES]
+        tables = list(dict.fromkeys((*damaged, *checked)))
+    # A call may change a table several times, and its last change is the one that remains.
+    changes = [changes_of(alarm, lane, table) for lane, table in product(lanes, tables)]
+    writes = (at for each in changes for at in (*each[:1], *each[-1:]))
     # Which transaction of SQLite has changed a table cannot be seen.
     unseen = [at for at, (_, each) in enumerate(alarm.order) if each.changes and each.is_embedded]
-    roles = dict.fromkeys((*writes.values(), *unseen[:_SHOWN_STATEMENTS]), Role.WRITE)
+    roles = dict.fromkeys((*writes, *unseen[:_SHOWN_STATEMENTS]), Role.WRITE)
     for read, write, _ in (each for table in tables for each in overtakings(alarm, table)):
         roles |= {read: Role.READ, write: Role.OVERTAKING_WRITE}
     return roles | dict.fromkeys(failed, Role.FAILED)
@@ -144,7 +146,7 @@ def _sql(statement: SqlStatement, *, is_whole: bool, is_folded: bool) -> str:
     text = " ".join(_COMMENT.sub("", statement.sql[:EXAMINED] or statement.label).split())
     if is_whole and not is_folded:
         return long_excerpt(text)
-    text = _COLUMN_LIST.sub("…", text)
+    text = COLUMN_LIST.sub("…", text)
     if is_whole:
         return excerpt(text)
     text = excerpt(_UUID.sub(r"\1…", _QUOTING.sub(r"\1", text)))

@@ -65,8 +65,8 @@ class Alarm:
     """Whether the trial's fault or overlap did not come about, so that its call only ran."""
     logged: Sequence[str] = ()
     """The errors in the nodes' logs during the trial of a server error."""
-    is_of_first_stack: bool = False
-    """Whether its times are those of the scenario's timeline. A further stack has its own."""
+    stack: int = 1
+    """The number of its stack. Only the first has the times of the scenario's timeline."""
 
     @property
     def location(self) -> SourceLocation:

@@ -3,8 +3,7 @@
 Statements are compared without their literals. A cause never decides a verdict.
 """
 
-from collections.abc import Iterator, Sequence
-from itertools import product
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
@@ -55,9 +54,8 @@ def cause_of(alarm: Alarm) -> Cause | None:
 
 def overtakings(alarm: Alarm, table: str) -> Iterator[Overtaking]:
     """Yield the last read of a call after which the other one has changed a table first."""
-    writes = main_writes(alarm, [table])
-    for lane in range(len(alarm.run.replies)):
-        own, other = writes.get((lane, table)), writes.get((1 - lane, table))
+    writes = [next(iter(changes_of(alarm, lane, table)), None) for lane in (0, 1)]
+    for lane, (own, other) in enumerate((writes, writes[::-1])):
         if other is None or (own is not None and own < other):
             continue
         earlier = ((at, e) for at, e in in_lane(alarm, lane) if at < other and e.sql)
@@ -68,15 +66,12 @@ def overtakings(alarm: Alarm, table: str) -> Iterator[Overtaking]:
             yield Overtaking(reads[-1], other, own)
 
 
-def main_writes(alarm: Alarm, tables: Sequence[str]) -> dict[tuple[int, str], int]:
-    """Return where each call first changes a table, or rather a damaged column of it."""
-    places, writes = (*alarm.places, *alarm.counterparts), {}
-    for lane, table in product(range(len(alarm.run.replies)), tables):
-        own = {at: e for at, e in in_lane(alarm, lane) if e.changes and mentions(e, [table])}
-        columns = [each.column for each in places if each.table == table and each.column]
-        if own:
-            writes[lane, table] = min(own, key=lambda at: not mentions(own[at], columns))
-    return writes
+def changes_of(alarm: Alarm, lane: int, table: str) -> list[int]:
+    """Return the positions of a call's changes of the damaged columns, or else of their table."""
+    places = (*alarm.places, *alarm.counterparts)
+    columns = [each.column for each in places if each.table == table and each.column]
+    changes = {at: e for at, e in in_lane(alarm, lane) if e.changes and mentions(e, [table])}
+    return [at for at, each in changes.items() if mentions(each, columns)] or list(changes)
 
 
 def in_lane(alarm: Alarm, lane: int) -> Iterator[tuple[int, SqlStatement]]:

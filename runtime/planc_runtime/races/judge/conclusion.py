@@ -264,7 +264,7 @@ def _is_accepted(gap: Gap, block: BlockFacts) -> bool:
 def _alarms_of(stacks: Iterable[JudgedStack]) -> list[Alarm]:
     """Return the alarms of several stacks, as a single stack would have reported them."""
     reported = [
-        (place, replace(judge.quoted(alarm), is_of_first_stack=heading.number == 1))
+        (place, replace(judge.quoted(alarm), stack=heading.number))
         for heading, judge in stacks
         for place, alarm in judge.results.reported
     ]
