@@ -6,6 +6,8 @@ DEFAULT_SECONDS = 45.0
 """The usual time of a block without `for`, whose trials are counted instead of timed."""
 JOB_WINDOW = 2.5
 """The least seconds for which a run follows a write. An idle queue may poll every two seconds."""
+LONGEST_DELAY = 5.5
+"""The window in a system with a worker, and after the last write. Some queues poll every 5 s."""
 UNTESTED, ADVISORY = "untested", "advisory"
 """What `allow` names besides a harm, and what `expect no` names."""
 JOB = "job"
@@ -14,6 +16,11 @@ SKIPPED = "skipped"
 """What `allow` names for a call that only runs in order, such as a login."""
 BOOKKEEPING = "bookkeeping"
 """What `allow` names for a `GET` that remains a read although it changes a table."""
+
+
+def job_window(*, has_workers: bool) -> float:
+    """Return the seconds within which a write's job begins, unless a plan declares more."""
+    return LONGEST_DELAY if has_workers else JOB_WINDOW
 
 
 class Incident(StrEnum):

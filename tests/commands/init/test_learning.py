@@ -167,7 +167,7 @@ CASES = {
 @pytest.fixture(autouse=True)
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(write_trials, "_QUIET_SECONDS", 0)
+    monkeypatch.setattr(write_trials, "job_window", lambda **_: 0)
     for name in ("APP_PASSWORD", "APP_TOKEN"):
         monkeypatch.delenv(name, raising=False)
     Path("compose.yaml").write_text("services: {web: {image: x}}\n")

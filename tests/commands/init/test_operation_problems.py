@@ -26,7 +26,7 @@ from planc_runtime.results.verdict_rule import Result
 @pytest.fixture(autouse=True)
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(write_trials, "_QUIET_SECONDS", 0)
+    monkeypatch.setattr(write_trials, "job_window", lambda **_: 0)
     Path("compose.yaml").write_text("services: {web: {image: x, ports: ['8000:8000']}}\n")
 
 

@@ -61,7 +61,7 @@ Marks = dict[str, dict[str, str]]
 @pytest.fixture(autouse=True)
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(write_trials, "_QUIET_SECONDS", 0)
+    monkeypatch.setattr(write_trials, "job_window", lambda **_: 0)
     monkeypatch.setattr(learner, "_BURST", 10)
     Path("compose.yaml").write_text("services: {web: {image: x}}\n")
 

@@ -52,7 +52,7 @@ cluster web {
 @pytest.fixture(autouse=True)
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(write_trials, "_QUIET_SECONDS", 0)
+    monkeypatch.setattr(write_trials, "job_window", lambda **_: 0)
     monkeypatch.setattr(learner, "_BURST", 5)
     Path("compose.yaml").write_text("services: {web: {image: x}}\n")
 

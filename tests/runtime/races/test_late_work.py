@@ -9,8 +9,9 @@ from tests.support.virtual_service import MAIL, SQLITE, TLS, count, insert, post
 
 from planc_runtime.races.record.calls import StudiedCall
 from planc_runtime.races.stack.stages import Stage
-from planc_runtime.races.study.job_finder import LONGEST_DELAY, NeedsCloserLook
+from planc_runtime.races.study.job_finder import NeedsCloserLook
 from planc_runtime.races.study.late_work import LateWorkWatch
+from planc_vocabulary.overlaps import LONGEST_DELAY
 
 REQUEST, RESTORE, PAUSE = 0.2, 0.1, 0.15
 """Seconds. Most of the time, either a request or a restore can hide a job."""

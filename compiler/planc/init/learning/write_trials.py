@@ -15,11 +15,13 @@ from planc.init.learning.read_back import ReadTrial, keyed_reads
 from planc.init.learning.stores.footprints import Replays
 from planc.init.learning.stores.snapshots import Snapshot
 from planc.init.learning.stores.system_stores import SystemStores
+from planc_runtime.races.stack.settling import Settling
+from planc_vocabulary.overlaps import job_window
 
 _REPLAYS, _ENOUGH = 4, 3
-_POLL_SECONDS, _QUIET_SECONDS, _WORKER_SECONDS, _PENDING_SECONDS = 0.25, 2.0, 5.0, 15.0
-"""How long nothing must change: in general, with a worker, and while a record awaits work."""
-_MAX_SETTLING = 40.0
+_POLL_SECONDS = 0.25
+_PENDING_SECONDS, _BACKLOG_SECONDS = 15.0, 30.0
+"""The time for the first job while a record awaits work, and for the jobs of all replays."""
 
 
 @dataclass
@@ -37,7 +39,7 @@ class WriteTrials:
         self, replayer: Replayer, steps: Sequence[Step], stores: SystemStores, *, has_worker: bool
     ) -> None:
         self._replayer, self._bound, self._stores = replayer, replayer.bound, stores
-        usual = _WORKER_SECONDS if has_worker else _QUIET_SECONDS
+        usual = job_window(has_workers=has_worker)
         self._quiet = max([usual, *(each.job_delay for each in steps)])
         self._trials = [_Trial(each) for each in steps]
         for trial in self._trials:
@@ -67,7 +69,7 @@ class WriteTrials:
                 trial.prepared += [] if refusal else [visit]
                 trial.refusal = refusal or trial.refusal
         if any(self._split(each.step)[0] for each in self._trials):
-            self._settle(lambda: self._stores.snapshot(self._replayer.used), 0.75 * self._quiet)
+            self._settle(lambda: self._stores.snapshot(self._replayer.used))
         self._before = self._stores.snapshot(self._replayer.used)
 
     def send(self, *, is_held: bool) -> None:
@@ -99,13 +101,11 @@ class WriteTrials:
         self.left_out += (
             (e.step, f"when repeated, {e.refusal}") for e in self._trials if e not in trials
         )
-        busy = self._settle(lambda: self._look(trials), self._quiet)
+        busy = self._settle(lambda: self._look(trials))
         # A read may write too, as to a table of visits. The first replay stays unread until the
         # snapshot, so that such rows differ between the replays.
         if any(self._is_pending(each, replay=-1) for each in trials) and not busy:
-            busy = self._settle(
-                lambda: self._look(trials), _PENDING_SECONDS - self._quiet, self._quiet
-            )
+            busy = self._settle(lambda: self._look(trials), _PENDING_SECONDS - self._quiet)
         settled, late = self._stores.snapshot(self._replayer.used), 0
         for trial in trials:
             step, subject = trial.step, self._bound.subject(trial.step)
@@ -144,12 +144,12 @@ class WriteTrials:
             return snapshot
         return [read.progress(each) for e in trials for read in e.reads[:2] for each in e.done[1:]]
 
-    def _settle(self, look: Callable[[], object], quiet: float, then: float = 0.0) -> float:
+    def _settle(self, look: Callable[[], object], patience: float = 0.0) -> float:
         """Wait until nothing changes for a while. Return the seconds until the last change."""
-        began = changed = time.monotonic()
-        last = look()
-        while time.monotonic() < min(changed + quiet, began + _MAX_SETTLING):
+        settling, last = Settling(time.monotonic, self._quiet, _BACKLOG_SECONDS, patience), look()
+        while not settling.is_over:
             time.sleep(_POLL_SECONDS)
             if (now := look()) != last:
-                last, changed, quiet = now, time.monotonic(), then or quiet
-        return changed - began
+                last = now
+                settling.note_change()
+        return settling.busy_seconds

@@ -4,11 +4,11 @@ A run tests any other such `GET` as a write, so the plan has a line for each of 
 """
 
 import re
-from collections import Counter
 
 from planc.init.binding.offers import Page
 from planc.init.recorded_plan.player import Moment, Player
 from planc.init.recorded_plan.replayed_recording import Purpose, ReplayedRecording, ReplayedRequest
+lazy from planc_runtime.races.judge.bookkeeping import accompanies_all
 
 _REPETITIONS = 5
 """A count that is refused within these is a quota. More requests could set off a rate limit."""
@@ -43,14 +43,8 @@ def changed_tables(replayed: ReplayedRecording, request: ReplayedRequest) -> set
 
 
 def only_keeps_books(replayed: ReplayedRecording, read: ReplayedRequest) -> bool:
-    """A table that most writes change beside their records has statistics or a rate limit."""
     if read.bookkeeping is None:
         return False
-    writes = {
-        each.step.label: changed_tables(replayed, each)
-        for each in replayed.writes
-        if each.purpose is Purpose.WRITE
-    }
-    users = Counter(table for tables in writes.values() if len(tables) > 1 for table in tables)
-    of_traffic = {table for table, count in users.items() if count > max(1, len(writes) / 2)}
-    return changed_tables(replayed, read) <= read.bookkeeping | of_traffic
+    writes = [changed_tables(replayed, e) for e in replayed.writes if e.purpose is Purpose.WRITE]
+    others = changed_tables(replayed, read) - read.bookkeeping
+    return all(accompanies_all(table, list(filter(None, writes))) for table in others)

@@ -12,6 +12,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from decimal import Decimal
 from itertools import takewhile
+from typing import NamedTuple
 
 from planc_runtime.databases.contents import Row
 from planc_runtime.interfaces.sql_statements import SqlStatement
@@ -66,23 +67,28 @@ class Bookkeeping:
         keys = set(values) - earlier
         self._shown.add(frozenset(table for table, ids in change.new_ids.items() if ids & keys))
 
-    def learn_input(self, change: Change, arguments: Iterable[str]) -> None:
-        """Take a new row for a record if it is where an argument is kept, as with a comment."""
+    def learn_input(
+        self, change: Change, arguments: Iterable[str], likely: Collection[str] = ()
+    ) -> None:
+        """Take a new row for a record if it is where an argument is kept, as with a comment.
+
+        The tables that are `likely` records precede the others, whatever their number of columns.
+        """
         updates = [fact for place, fact in change.facts.items() if place.row]
         for argument in (each for each in arguments if len(each) >= _SHORTEST_INPUT):
             # A log quotes the input in a longer text, and a table of versions has more columns.
-            sizes = {
-                table: (len(str(cell)), len(row))
+            sizes = [
+                (table, (len(str(cell)), 0 if table in likely else len(row)))
                 for table, rows in change.added.items()
                 for row in rows
                 for cell in row.values()
                 if argument in str(cell)
-            }
+            ]
             if any(isinstance(fact, str) and argument in fact for fact in updates):
-                self._copy_edits.update(sizes)
+                self._copy_edits.update(table for table, _ in sizes)
             elif argument not in repr([change.rows, updates]):
-                smallest = min(sizes.values(), default=None)
-                self._keep_input.update(e for e, size in sizes.items() if size == smallest)
+                smallest = min((size for _, size in sizes), default=None)
+                self._keep_input.update(e for e, size in sizes if size == smallest)
 
     def notes_in(self, change: Change) -> set[str]:
         """Return the tables in which several writes keep versions, or describe themselves.
@@ -109,6 +115,9 @@ class Bookkeeping:
 
     def is_stamp(self, place: Place) -> bool:
         return place in self._changed_by_reads or (place.table, place.column) in self._stamps
+
+    def keeps_input(self, table: str) -> bool:
+        return table in self._keep_input
 
     def is_secondary(self, place: Place) -> bool:
         """Return whether a finding should rather begin with another place."""
@@ -143,7 +152,7 @@ class Bookkeeping:
         self._traffic = renewed.difference(edited, self._keep_input, *self._shown)
         # A record may count its own views, so an updated table must accompany every write.
         for table in {table for read in reads for table, _ in read.rows}:
-            if len(writes) > 2 and all({table} < each.tables for each in writes):
+            if accompanies_all(table, [each.tables for each in writes]):
                 self._traffic.add(table)
 
     def _learn_logs(self, reads: Sequence[Sighting], writes: Sequence[Sighting]) -> None:
@@ -184,6 +193,27 @@ class Bookkeeping:
             is_session = has_log and place.table in self._sessions and place.aspect > Aspect.CELL
             if users[place.table] == min(users.values()) and not is_session:
                 self._purposes.add((place.table, place.aspect is Aspect.CELL))
+
+
+def accompanies_all(table: str, writes: Sequence[set[str]]) -> bool:
+    """Return whether each write changes a table beside its record, as it does a rate limit."""
+    return len(writes) > 2 and all({table} < tables for tables in writes)
+
+
+class NewRows(NamedTuple):
+    """What the tables are to which one write adds rows. The others have parts of its record."""
+
+    keep_input: set[str]
+    logs: set[str]
+
+
+def new_rows_of(change: Change, arguments: Iterable[str], likely: Collection[str]) -> NewRows:
+    """Apply the rules to a single write, whose reads are not known; see `learn_input`."""
+    bookkeeping = Bookkeeping()
+    bookkeeping.learn_input(change, arguments, likely)
+    bookkeeping.learn_calls([], [Sighting("", change, ())])
+    logs = (e for e in change.added if bookkeeping.covers(Place(Aspect.ADDED, e), change))
+    return NewRows(set(filter(bookkeeping.keeps_input, change.added)), set(logs))
 
 
 def _may_be_note(row: Row) -> bool:

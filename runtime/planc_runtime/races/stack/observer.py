@@ -17,6 +17,7 @@ from planc_runtime.races.record.facts import Fact
 from planc_runtime.races.record.sql_traces import named_in
 from planc_runtime.races.stack.journal import Journal
 from planc_runtime.races.stack.mock_effects import MockEffects
+from planc_runtime.races.stack.settling import Settling
 from planc_runtime.races.stack.table_comparison import change_between
 from planc_runtime.results.progress_messages import Phase
 
@@ -77,18 +78,15 @@ class Observer:
 
     @spends(Phase.JOBS)
     async def settle(self, quiet: float, longest: float = 0.0) -> Contents:
-        """Read until nothing has changed for `quiet` seconds, when it is unknown what will come.
-
-        Changes prolong that for `longest` seconds and twice `quiet`, because some never end.
-        """
+        """Read until nothing has changed for `quiet` seconds; see `Settling`."""
         contents = await self.read()
-        began = last = self.now()
-        while self.now() < min(last, began + longest + 2 * quiet) + quiet:
+        settling = Settling(self.now, quiet, longest)
+        while not settling.is_over:
             sent = self.effects.count()
             await asyncio.sleep(POLL)
             earlier, contents = contents, await self.databases.read()
             if self.changed(change_between(earlier, contents), sent):
-                last = self.now()
+                settling.note_change()
         return contents
 
     async def drain(self, quiet: float) -> Contents:

@@ -28,10 +28,8 @@ from planc_runtime.races.study.kept_watch import IdleWatch
 from planc_runtime.races.study.ledger import CommittedChange, Ledger, Recording
 from planc_runtime.races.study.periodic_writes import PeriodicWrites
 from planc_runtime.results.progress_messages import Phase
-from planc_vocabulary.overlaps import JOB_WINDOW
+from planc_vocabulary.overlaps import LONGEST_DELAY, job_window
 
-LONGEST_DELAY = 5.5
-"""The window in a system with a worker, and after the last write. Some queues poll every 5 s."""
 BRIEF_WATCH = 1.2
 """The seconds for which a further stack watches while the first one has seen no slow work."""
 _COINCIDENCE = 0.1
@@ -109,7 +107,7 @@ class JobFinder:
 
     @property
     def window(self) -> float:
-        return LONGEST_DELAY if self.ledger.workers else JOB_WINDOW
+        return job_window(has_workers=bool(self.ledger.workers))
 
     def window_of(self, write: StudiedCall) -> float:
         return max(self.window, self._declared_time(write))

@@ -17,11 +17,11 @@ from planc_runtime.races.record.changes import Place
 from planc_runtime.races.record.jobs import Kind
 from planc_runtime.races.record.sql_traces import mentions
 from planc_runtime.races.stack.table_comparison import change_between
-from planc_runtime.races.study.job_finder import LONGEST_DELAY, NeedsCloserLook
+from planc_runtime.races.study.job_finder import NeedsCloserLook
 from planc_runtime.races.study.ledger import POLL_WITHOUT_COMMITS
 from planc_runtime.races.study.session import RaceSession, RestoreFailed
 from planc_runtime.results.progress_messages import Phase
-from planc_vocabulary.overlaps import JOB_WINDOW
+from planc_vocabulary.overlaps import JOB_WINDOW, LONGEST_DELAY
 
 
 @dataclass(slots=True)

@@ -19,9 +19,8 @@ from planc_runtime.races.stack.stages import Stage, StagedRun
 from planc_runtime.races.stack.table_comparison import change_between
 from planc_runtime.races.study.expected_commits import await_jobs
 from planc_runtime.races.study.invariants import Invariants
-from planc_runtime.races.study.job_finder import LONGEST_DELAY
 from planc_runtime.races.study.session import RaceSession
-from planc_vocabulary.overlaps import JOB_WINDOW
+from planc_vocabulary.overlaps import JOB_WINDOW, LONGEST_DELAY
 from planc_vocabulary.phrases import plural
 
 _PATIENCE = 0.3

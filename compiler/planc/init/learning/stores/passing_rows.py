@@ -1,19 +1,21 @@
 """The rows beside a write's record that a healthy application may drop, repeat or trim.
 
-The replays show which table has the record, whatever its name, and which tables copy or mention it.
-They cannot show whether a repeated job may add a further row twice, as it may in `order_events` but
-not in `payments`. Only there does a name count.
+The rules for bookkeeping of `explore together` say which table keeps a text of the write, whatever
+its name, and which only quotes it. The replays cannot show whether a repeated job may add a further
+row twice, as it may in `order_events` but not in `payments`. Only there does a name count.
 """
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import IntEnum, auto
 
 from planc.init.learning.stores.doubts import Doubt
 from planc.init.learning.stores.selections import Anchor
 from planc.init.learning.stores.snapshots import Snapshot
-from planc.init.learning.stores.tables import Kind, Row, Table, words_of
-from planc_libraries.record_queries import text_of
+from planc.init.learning.stores.tables import Row, Table, words_of
+from planc_runtime.databases.contents import TableRows
+lazy from planc_runtime.races.judge.bookkeeping import new_rows_of
+lazy from planc_runtime.races.stack.table_comparison import change_between
 
 
 class _Naming(IntEnum):
@@ -63,31 +65,52 @@ def reasons_against(
     anchors: Sequence[Anchor], snapshot: Snapshot, number: int, is_late: Callable[[Anchor], bool]
 ) -> dict[Table, Doubt]:
     """Return why each table with a number is left out. `anchors` begins with likely records."""
-    suspected: dict[Anchor, Doubt] = {}
-    excluded: dict[Anchor, Doubt] = {}
+    doubts: dict[Anchor, Doubt] = {}
+    rows: dict[Anchor, Row] = {}
     for anchor in anchors:
-        rows = anchor.rows(snapshot, number)
-        if doubt := reason_against(anchor.table, rows):
-            suspected[anchor] = doubt
-            is_payload = doubt is Doubt.JOB_QUEUE and _is_inside(anchor)
-            if is_payload or certain_reason(anchor.table, rows):
-                excluded[anchor] = doubt
-    for anchor in reversed(anchors):
-        # What comes late is the result of a job, which must not be lost.
-        if anchor in excluded or is_late(anchor):
-            continue
-        for original in (other for other in anchors if other != anchor and other not in excluded):
-            if doubt := _derivation(anchor, original, snapshot, number):
-                excluded[anchor] = doubt
-                break
-    rest = [anchor for anchor in anchors if anchor not in excluded]
-    records = [anchor for anchor in rest if anchor not in suspected]
+        own = anchor.rows(snapshot, number)
+        if doubt := reason_against(anchor.table, own):
+            doubts[anchor] = doubt
+        is_payload = doubt is Doubt.JOB_QUEUE and _is_inside(anchor)
+        if not (is_payload or certain_reason(anchor.table, own)):
+            rows[anchor] = own[0]
     # Some table has the record, even if it is called `food_logs`.
-    records = records or sorted(rest, key=_unlikeliness)[:1]
-    for anchor in rest:
-        if anchor not in records and not _is_record(anchor, records, snapshot, number):
-            excluded[anchor] = suspected[anchor]
-    return {anchor.table: doubt for anchor, doubt in excluded.items()}
+    records = [each for each in rows if each not in doubts] or sorted(rows, key=_unlikeliness)[:1]
+    links = {each: snapshot.links_of(rows[each]) for each in records}
+    parents = {link.target for some in links.values() for link in some if link.is_to_parent}
+    # What comes late is the result of a job, which must not be lost.
+    prompt = [each for each in records if each.table.columns and not is_late(each)]
+    versions = [e for e in prompt if any(_is_version(rows[e], rows[other]) for other in records)]
+    plain = [each for each in records if each not in versions and not _is_inside(each)]
+    with_input, logs = _roles(rows, number, likely=plain or records)
+    with_own_text = (each for each in with_input if not _is_inside(each))
+    for anchor in (*records, *with_own_text, *(each for each in rows if each.table in parents)):
+        doubts.pop(anchor, None)
+    for log in (each for each in prompt if each in logs and _is_inside(each)):
+        # Each database has a record of its own, and a row with a link to that is one of its parts.
+        originals = {each.table for each in plain if each.table.store == log.table.store}
+        if originals and originals.isdisjoint(link.target for link in links[log]):
+            doubts[log] = Doubt.QUOTATION
+    doubts |= dict.fromkeys(versions, Doubt.HISTORY)
+    return {anchor.table: doubt for anchor, doubt in doubts.items()}
+
+
+def _roles(
+    rows: Mapping[Anchor, Row], number: int, likely: Collection[Anchor]
+) -> tuple[set[Anchor], set[Anchor]]:
+    """Return the places that keep a text of the write, and those that are logs."""
+    # The tables of two databases may have the same name.
+    anchors = {str(position): anchor for position, anchor in enumerate(rows)}
+    contents = {}
+    for name, anchor in anchors.items():
+        cells = {".".join(map(str, place)): cell for place, cell in rows[anchor].cells.items()}
+        contents[name] = TableRows(tuple(e for e in anchor.table.key if e in cells), [cells])
+    change = change_between({}, contents)
+    stored = (cell for added in change.added.values() for cell in added[0].values())
+    texts = {cell for cell in stored if isinstance(cell, str) and str(number) in cell}
+    sent = [text for text in texts if not any(other in text for other in texts - {text})]
+    found = new_rows_of(change, sent, [name for name, each in anchors.items() if each in likely])
+    return {anchors[each] for each in found.keep_input}, {anchors[each] for each in found.logs}
 
 
 def loose_copies(
@@ -126,40 +149,7 @@ def _is_inside(anchor: Anchor) -> bool:
     return anchor.is_part or len(anchor.place) > (2 if anchor.place[0] == "value" else 1)
 
 
-def _derivation(anchor: Anchor, original: Anchor, snapshot: Snapshot, number: int) -> Doubt | None:
-    """Return how a row of an SQL table only repeats another row, or else nothing."""
-    table = anchor.table
-    (row, *_), (other, *_) = anchor.rows(snapshot, number), original.rows(snapshot, number)
-    column = table.columns.get(str(anchor.place[0]))
-    if column is None or table.store != original.table.store:
-        return None
-    if _unlikeliness(original) > _unlikeliness(anchor):
-        return None
-    if len(other.cells) >= _MIN_COPIED and other.cells.items() < row.cells.items():
-        return Doubt.HISTORY
-    is_related = any(
-        link.target == original.table and all(len(own) == 1 for own, _ in link.pairs)
-        for link in snapshot.links_of(row)
-    )
-    if is_related or _is_inside(original) or (column.kind is Kind.OTHER and column.type):
-        return None
-    text, whole = text_of(other.at(original.place)), text_of(row.at(anchor.place[:1]))
-    if text in whole and _is_inside(anchor):
-        return Doubt.QUOTATION
-    return None
-
-
-def _is_record(anchor: Anchor, records: Sequence[Anchor], snapshot: Snapshot, number: int) -> bool:
-    """Return whether a row has a text that no other record has, or those records belong to it."""
-    links = [*snapshot.links_of(row) for row in anchor.rows(snapshot, number)]
-    children = {each.target for each in links if not each.is_to_parent}
-    texts = [
-        text_of(cell)
-        for each in records
-        if each.table not in children
-        for row in each.rows(snapshot, number)
-        for cell in row.cells.values()
-    ]
-    own = text_of(anchor.rows(snapshot, number)[0].at(anchor.place))
-    is_repeated = any(str(number) in each and each in own for each in texts)
-    return not is_repeated and not (texts and _is_inside(anchor))
+def _is_version(row: Row, record: Row) -> bool:
+    """Return whether a row has all the cells of another one in its database, and more."""
+    is_comparable = row.table.store == record.table.store and len(record.cells) >= _MIN_COPIED
+    return is_comparable and record.cells.items() < row.cells.items()
