@@ -10,7 +10,8 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import Any
+from operator import ge
+from typing import Any, NamedTuple
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
 from planc_runtime.checkers.linearizable import linearizable
@@ -21,7 +22,7 @@ from planc_runtime.checkers.linearizable.vacuous_history_detection import (
     vacuity_reason,
     without_initial_state_reads,
 )
-from planc_runtime.checkers.realtime_order import NEVER
+from planc_runtime.checkers.realtime_order import NEVER, Moment
 from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, vacuous, violated
 from planc_runtime.history import History, Operation, Result, Verdict
 from planc_vocabulary.phrases import plural
@@ -78,45 +79,65 @@ class Step:
         return self.call.operation
 
 
-@dataclass(slots=True)
-class _Node:
-    places: tuple[int, ...]
-    """The number of calls of each process that are already ordered."""
-    states: dict[Hashable, Any]
-    choices: Iterator[tuple[tuple[int, ...], dict[Hashable, Any]]]
+class _Queued(NamedTuple):
+    """A step in the queue of its process. The order of these tuples is that of real time."""
+
+    start: Moment
+    queue: int
+    target: int
+    """The position of its object among the states."""
+    model: Model
+    call: Call
+    is_pure: bool
+
+
+type _Position = tuple[tuple[int, ...], tuple[Any, ...]]
+"""The number of calls of each process that are already ordered, and the state of each object."""
 
 
 def orderable(steps: Sequence[Step], budget: Budget) -> bool:
     """Search for a valid order, trying real-time order first. Raises OutOfBudget."""
-    queues: dict[int, list[Step]] = defaultdict(list)
-    initial_states: dict[Hashable, Any] = {}
+    queues, initial_states = _queues_and_states(steps)
+    # Only indeterminate calls follow these places.
+    ends = [
+        max((place for place, each in enumerate(queue, 1) if each.call.certain), default=0)
+        for queue in queues
+    ]
+    if not any(ends):
+        return True
+    visited: set[_Position] = set()
+    stack = [_choices(queues, (0,) * len(queues), initial_states)]
+    while stack:
+        for position in stack[-1]:
+            if position not in visited:
+                budget.spend()
+                if all(map(ge, position[0], ends, strict=True)):
+                    return True
+                visited.add(position)
+                stack.append(_choices(queues, *position))
+                break
+        else:
+            stack.pop()
+    return False
+
+
+def _queues_and_states(steps: Sequence[Step]) -> tuple[list[list[_Queued]], tuple[Any, ...]]:
+    """Return the calls of each process, and the state of each object before all of them."""
+    states = {step.name: step.model.initial for step in steps}
+    targets = {name: number for number, name in enumerate(states)}
+    by_process: dict[int, list[Step]] = defaultdict(list)
     for step in steps:
         if step.call.synthetic:
-            initial_states[step.name] = step.model.step(
-                initial_states.get(step.name, step.model.initial), step.call
-            )
+            states[step.name] = step.model.step(states[step.name], step.call)
         else:
-            queues[step.operation.process].append(step)
-    process_queues = list(queues.values())
-    visited: set[Hashable] = set()
+            by_process[step.operation.process].append(step)
 
-    def node(places: tuple[int, ...], states: dict[Hashable, Any]) -> _Node:
-        return _Node(places, states, _choices(process_queues, places, states))
+    def queued(step: Step, queue: int) -> _Queued:
+        model, call = step.model, step.call
+        return _Queued(call.start, queue, targets[step.name], model, call, model.pure(call))
 
-    stack = [node((0,) * len(process_queues), initial_states)]
-    while stack:
-        if _complete(process_queues, stack[-1].places):
-            return True
-        choice = next(stack[-1].choices, None)
-        if choice is None:
-            stack.pop()
-            continue
-        key = (choice[0], frozenset(choice[1].items()))
-        if key not in visited:
-            budget.spend()
-            visited.add(key)
-            stack.append(node(*choice))
-    return False
+    queues = [[queued(step, n) for step in own] for n, own in enumerate(by_process.values())]
+    return queues, tuple(states.values())
 
 
 def _unorderable_object(steps: Sequence[Step], budget: Budget) -> list[Step]:
@@ -136,38 +157,29 @@ def _unorderable_object(steps: Sequence[Step], budget: Budget) -> list[Step]:
     return []
 
 
-def _complete(process_queues: Sequence[Sequence[Step]], places: tuple[int, ...]) -> bool:
-    """Return whether only indeterminate calls remain."""
-    return all(
-        not any(step.call.certain for step in queue[place:])
-        for queue, place in zip(process_queues, places, strict=True)
-    )
-
-
 def _choices(
-    process_queues: Sequence[Sequence[Step]], places: tuple[int, ...], states: dict[Hashable, Any]
-) -> Iterator[tuple[tuple[int, ...], dict[Hashable, Any]]]:
-    """Yield the successor states. A read-only call that the state allows is the only successor."""
-    heads = [
-        (queue[place], number)
-        for number, (queue, place) in enumerate(zip(process_queues, places, strict=True))
-        if place < len(queue)
-    ]
-    heads.sort(key=lambda head: head[0].call.start)
-    valid = []
-    for step, number in heads:
-        state = step.model.step(states.get(step.name, step.model.initial), step.call)
+    queues: Sequence[Sequence[_Queued]], places: tuple[int, ...], states: tuple[Any, ...]
+) -> Iterator[_Position]:
+    """Return the successors. A read-only call that the state allows is the only successor."""
+    heads = [queue[at] for queue, at in zip(queues, places, strict=True) if at < len(queue)]
+    heads.sort()
+    applied, omitted = [], []
+    for _, queue, target, model, call, is_pure in heads:
+        state = model.step(states[target], call)
+        if state is ILLEGAL and call.certain:
+            continue
+        after = list(places)
+        after[queue] += 1
+        if not call.certain:
+            omitted.append((tuple(after), states))
         if state is ILLEGAL:
             continue
-        after = (*places[:number], places[number] + 1, *places[number + 1 :])
-        if step.model.pure(step.call):
-            yield after, states
-            return
-        valid.append((after, {**states, step.name: state}))
-    yield from valid
-    for step, number in heads:
-        if not step.call.certain:
-            yield (*places[:number], places[number] + 1, *places[number + 1 :]), states
+        if is_pure:
+            return iter([(tuple(after), states)])
+        changed = list(states)
+        changed[target] = state
+        applied.append((tuple(after), tuple(changed)))
+    return iter(applied + omitted)
 
 
 def _violated(steps: Sequence[Step], budget: Budget) -> Verdict:
