@@ -9,7 +9,7 @@ import contextlib
 import ipaddress
 import os
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from typing import NamedTuple
 
 from planc_host.system_calls.resources import stat_fields
@@ -56,9 +56,13 @@ def children(pid: int) -> list[int]:
         return []
 
 
-def all_children(parent: int) -> set[int]:
+def all_pids() -> set[int]:
+    return {int(name) for name in os.listdir("/proc") if name.isdigit()}
+
+
+def all_children(parent: int, besides: Set[int] = frozenset()) -> set[int]:
     """Return the children of all threads of a process, also those that have exited."""
-    return {process.pid for process in _all() if process.parent == parent}
+    return {process.pid for process in _all(besides) if process.parent == parent}
 
 
 def is_gone(pid: int, started: int | None = None) -> bool:
@@ -196,10 +200,8 @@ def command_line(pid: int) -> str:
         return ""
 
 
-def _all() -> Iterator[Process]:
-    for name in os.listdir("/proc"):
-        if name.isdigit() and (process := read(name)) is not None:
-            yield process
+def _all(besides: Set[int] = frozenset()) -> Iterator[Process]:
+    return filter(None, map(read, sorted(all_pids() - besides)))
 
 
 def _stat(pid: int, entry: int | str) -> Process | None:

@@ -55,7 +55,9 @@ class NativeExecution:
         self.links = 0
         """The links of that folder at the last look."""
         if self._has_lists:
-            self._threads, self._children = _threads(), _children()
+            self._threads = _threads()
+            self._earlier = procfs.all_pids() if _has_children() else set()
+            """The processes of the host, if some of them were children before the simulation."""
             self._faults = _page_faults_of_children()
             self._descriptor = real.open(_THREADS, os.O_RDONLY)
             # `os.fstat` would release the GIL, and so attract all samples of the watchdog.
@@ -83,12 +85,12 @@ class NativeExecution:
     def _started(self) -> str | None:
         if _threads() - self._threads - StartedByPython.threads:
             return "thread"
-        if _children() - self._children - StartedByPython.processes:
+        known = self._earlier | StartedByPython.processes
+        if _has_children() and procfs.all_children(os.getpid(), besides=known):
             return "process"
         # A daemon is nobody's child, but this process has waited for the one that started it.
         has_waited = _page_faults_of_children() != self._faults
-        is_explained = self._children or StartedByPython.processes
-        return "process" if has_waited and not is_explained else None
+        return "process" if has_waited and not known else None
 
 
 def _page_faults_of_children() -> int:
@@ -100,12 +102,11 @@ def _threads() -> set[int]:
     return set(map(int, os.listdir(_THREADS)))
 
 
-def _children() -> set[int]:
-    """Return the children of this process, including those that nobody has waited for yet."""
+def _has_children() -> bool:
+    """Also count those that nobody has waited for yet. This needs no search of all processes."""
     assert sys.platform == "linux"
     try:
         os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
     except ChildProcessError:
-        # The usual case needs no search of all processes.
-        return set()
-    return procfs.all_children(os.getpid())
+        return False
+    return True
