@@ -9,9 +9,23 @@ from pathlib import Path
 import pytest
 from tests.runtime.backends.local.conftest import Run, Stage, eventually, line_in, mark, run
 
+lazy from planc_runtime.linux.host_faults import feature_probe
+
 __all__ = ["Run", "Stage", "compiled", "eventually", "line_in", "lines", "mark", "new_lines", "run"]
 
 Compiled = Callable[[str], str]
+
+
+@pytest.fixture(scope="module")
+def capable_host(request: pytest.FixtureRequest) -> None:
+    """Skip a module if this host lacks one of its `CAPABILITIES`.
+
+    The probe has a timeout, so it must not run when a phase of low priority collects the module.
+    """
+    missing = feature_probe.probe().missing
+    for name in request.module.CAPABILITIES:
+        if name in missing:
+            pytest.skip(f"{name}: {missing[name]}")
 
 
 @pytest.fixture

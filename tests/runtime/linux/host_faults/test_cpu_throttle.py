@@ -10,17 +10,10 @@ from tests.runtime.linux.host_faults.conftest import Compiled, Run, Stage, event
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ResourceRule
-from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.process import procfs
 
-pytestmark = [
-    pytest.mark.quiet,
-    pytest.mark.system,
-    pytest.mark.skipif(
-        "throttle_cpu" in feature_probe.probe().missing,
-        reason=feature_probe.probe().missing.get("throttle_cpu", ""),
-    ),
-]
+pytestmark = [pytest.mark.quiet, pytest.mark.system, pytest.mark.usefixtures("capable_host")]
+CAPABILITIES = ("throttle_cpu",)
 
 BUSY = "while True: pass"
 THREADS = r"""

@@ -7,15 +7,9 @@ from tests.runtime.linux.host_faults.conftest import Run, Stage, lines, new_line
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ResourceRule
-from planc_runtime.linux.host_faults import feature_probe
 
-pytestmark = [
-    pytest.mark.system,
-    pytest.mark.skipif(
-        not {"exhaust_files", "limit_memory"} <= set(feature_probe.probe().capabilities),
-        reason=f"this host lacks a capability: {feature_probe.probe().missing}",
-    ),
-]
+pytestmark = [pytest.mark.system, pytest.mark.usefixtures("capable_host")]
+CAPABILITIES = ("exhaust_files", "limit_memory")
 
 # One write a line: two processes share the log, and an unbuffered print writes its end apart.
 OPENING = """

@@ -17,17 +17,11 @@ from tests.runtime.linux.host_faults.conftest import (
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
-from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.process import procfs
 from planc_runtime.linux.syscalls import seccomp
 
-pytestmark = [
-    pytest.mark.system,
-    pytest.mark.skipif(
-        "slow_disk" in feature_probe.probe().missing,
-        reason=feature_probe.probe().missing.get("slow_disk", ""),
-    ),
-]
+pytestmark = [pytest.mark.system, pytest.mark.usefixtures("capable_host")]
+CAPABILITIES = ("slow_disk",)
 
 FOREVER = 1000.0
 """A delay in seconds that a released call never waits out."""

@@ -19,17 +19,11 @@ from tests.runtime.linux.host_faults.conftest import (
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ClockRule
-from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.host_faults.wall_clock import TreeClock
 from planc_runtime.linux.process import procfs
 
-pytestmark = [
-    pytest.mark.system,
-    pytest.mark.skipif(
-        "skew" in feature_probe.probe().missing,
-        reason=feature_probe.probe().missing.get("skew", ""),
-    ),
-]
+pytestmark = [pytest.mark.system, pytest.mark.usefixtures("capable_host")]
+CAPABILITIES = ("skew",)
 
 HOUR = 3600.0
 CLOSE = 60.0
