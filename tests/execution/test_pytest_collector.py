@@ -168,6 +168,7 @@ def test_a_module_that_is_up_to_date_is_the_one_that_runs(project: Path) -> None
     assert not (project / ".planc/modules").exists()
 
 
+@pytest.mark.cold
 def test_collecting_imports_no_module_without_a_table(project: Path) -> None:
     text = PLAN.partition('scenario "{name}')[0]
     (project / "plans/small.plan").write_text(text)

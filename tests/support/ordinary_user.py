@@ -11,6 +11,7 @@ import pytest
 
 from planc_runtime.backends.docker import engine_probe
 from support.docker import require_engine
+from support.sandboxes import copy_parser
 
 _ID = 54321
 """A uid and gid that no image of the tests uses."""
@@ -32,6 +33,7 @@ class OrdinaryUser:
 
     def run(self, argv: Sequence[str], folder: Path) -> subprocess.CompletedProcess[str]:
         """Give the user all files in its home, and run a program."""
+        copy_parser(self.home)
         for path in (self.home, *self.home.rglob("*")):
             os.chown(path, _ID, _ID, follow_symlinks=False)
         return subprocess.run(

@@ -9,6 +9,7 @@ from functools import cache
 from hypothesis import strategies as st
 from hypothesis.strategies import DrawFn, SearchStrategy
 
+from planc.syntax.parser_cache import load_parser
 from planc.vocabulary import HISTORY_PROPERTIES
 from planc.vocabulary.expectations import MODELS
 from planc.vocabulary.keywords import (
@@ -17,7 +18,6 @@ from planc.vocabulary.keywords import (
     RESTART_POLICIES,
     START_CONDITIONS,
 )
-from planc_grammar.build import build_parser
 from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
 
 NASTY = [*"'\"\\{}#\n\r\0é\u202e", "{%", "%}", "{#", '"""', "'''", "\\N{DASH}"]
@@ -136,7 +136,7 @@ class Grammar:
     """The rules of the grammar, and the minimum number of steps that each needs to terminate."""
 
     def __init__(self) -> None:
-        lark = build_parser()
+        lark = load_parser()
         self.words = {
             each.name: each.pattern.value for each in lark.terminals if each.pattern.type == "str"
         }

@@ -19,6 +19,7 @@ from planc.init.recording.recorded_command import RecordedCommand
 from planc_host.system_calls import landlock
 from planc_runtime.backends.docker.project_files import ProjectFiles
 from planc_runtime.interfaces.backend import HostCommand, Settings
+from support import launch
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 folder, user = sandboxes.folder, sandboxes.user
@@ -87,8 +88,7 @@ def run(root, user, mode, plan, *options):
     (root / "plans/p.plan").write_text(f'plan "Shop"\n{plan}')
     settings = sandboxes.as_user(user, folder := root.parents[1], PLANC_NETWORK_MODE=mode)
     before = state(folder)
-    command = [sys.executable, "-m", "planc", "run", "--on", "local", "-n", "1", *options]
-    ended = subprocess.run(command, cwd=root, capture_output=True, **settings)
+    ended = launch.planc("run", "--on", "local", "-n", "1", *options, cwd=root, **settings)
     assert state(folder) == before
     return " ".join((ended.stdout + ended.stderr).split())
 

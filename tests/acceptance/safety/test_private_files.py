@@ -4,7 +4,6 @@ import contextlib
 import os
 import socket
 import sqlite3
-import subprocess
 import sys
 from pathlib import Path
 
@@ -14,6 +13,7 @@ from tests.support import sandboxes
 from planc.init.recording.recorded_command import RecordedCommand
 from planc_runtime.backend_support.launch.project_links import link_project
 from planc_runtime.linux.detection import network_mode
+from support import launch
 from support.docker import require_engine
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
@@ -156,12 +156,7 @@ def run(root, user, place, plan, *options):
     variables = {network_mode.VARIABLE: place} if backend == "local" else {}
     settings = sandboxes.as_user(user, folder, **variables)
     before = contents(root)
-    ended = subprocess.run(
-        [sys.executable, "-m", "planc", "run", "--on", backend, "-n", "1", *options],
-        cwd=root,
-        capture_output=True,
-        **settings,
-    )
+    ended = launch.planc("run", "--on", backend, "-n", "1", *options, cwd=root, **settings)
     assert contents(root) == before
     assert not list(folder.rglob("sandbox"))
     return ended.stdout + ended.stderr

@@ -163,12 +163,7 @@ def test_nodes_work_as_usual_and_leave_the_real_files_and_sockets_alone(folder, 
             listener.listen()
         before = contents(folder)
 
-        ended = subprocess.run(
-            [sys.executable, "-m", "planc", "run", "--on", "local"],
-            cwd=root,
-            capture_output=True,
-            **sandboxes.as_user(user, folder),
-        )
+        ended = launch.planc("run", "--on", "local", cwd=root, **sandboxes.as_user(user, folder))
 
     assert ended.returncode == 0, ended.stdout + ended.stderr
     assert "2 passed" in ended.stdout

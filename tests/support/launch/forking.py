@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from planc.execution.runner.forkserver_client import ForkedProcess
+from planc_host.startup_tuning import session_variables
 from support.launch.client import Connection, Program, startup_state
 
 STARTED_BY_PLANC = frozenset(
@@ -61,12 +62,19 @@ def _fork_or_execute(process: subprocess.Popen, command: Any, *others: Any) -> N
     options = _SIGNATURE.bind(process, command, *others).arguments
     if servers and (program := _program(command, options)):
         environment = os.environ if options["env"] is None else options["env"]
-        state = startup_state(environment)
-        for server in servers:
-            if server.state == state:
-                _adopt(process, server.fork(program, environment, _descriptors(options)), options)
-                return
+        if server := _server_for(program, environment):
+            _adopt(process, server.fork(program, environment, _descriptors(options)), options)
+            return
     _execute_child(process, command, *others)
+
+
+def _server_for(program: Program, environment: Mapping[str, str]) -> Connection | None:
+    by_state = {server.state: server for server in servers}
+    server = by_state.get(startup_state(environment))
+    if server is None and program.module in STARTED_BY_PLANC:
+        # A forked command reaches only the server of sessions. Its hash seed is as good as any.
+        return by_state.get(startup_state({**session_variables(), **environment}))
+    return server
 
 
 def _program(command: Sequence[Any], options: Mapping[str, Any]) -> Program | None:

@@ -17,8 +17,26 @@ from planc_host.startup_tuning import session_variables
 from support.launch import forking
 from support.launch.client import Connection, startup_state
 
-_IN_SESSIONS = ("planc_runtime.backends.local.backend",)
-_IN_COMMANDS = (*_IN_SESSIONS, "planc.cli.verbs.run", "planc.cli.verbs.compile")
+_IN_SESSIONS = (
+    "planc_runtime.backends.local.backend",
+    "planc_runtime.checkers.logged_errors",
+    "planc_runtime.engine.explain.story_details",
+    "planc_runtime.engine.startup.project_remarks",
+    "planc_runtime.engine.summary.replay",
+)
+_IN_COMMANDS = (
+    *_IN_SESSIONS,
+    "planc.cli.verbs.compile",
+    "planc.cli.verbs.run",
+    # The verbs import these lazily, which would take most of the time of a command.
+    "planc.config.schema",
+    "planc.emit.module_renderer",
+    "planc.pipeline.build",
+    "planc.pipeline.scenario_index",
+    "planc.syntax.parser",
+    "rich.console",
+    "rich.table",
+)
 _SERVERS = ((session_variables(), _IN_SESSIONS), ({}, _IN_COMMANDS))
 """The variables and the modules of each server. Only planc's sessions have a fixed hash seed."""
 _FIRST_DESCRIPTOR = 512

@@ -15,6 +15,7 @@ from tests.tools.diff.revisions import CASES, NAMES, SIDES, revision, write
 from planc.pipeline.diff_snapshots import snapshots
 from planc.tools.diff import Comparison, Snapshot, Verdict, compare
 from planc.tools.diff.render import RenderContext, render
+from support.selection.sampling import stable_hash
 
 UPDATE = bool(os.environ.get("PLANC_UPDATE_GOLDEN"))
 MEANT_TO_BE_EQUAL = [name for name in NAMES if name.startswith("same-")]
@@ -82,11 +83,14 @@ def test_equivalent_plans_have_no_changes(name: str) -> None:
 def test_there_are_enough_cases_of_every_verdict() -> None:
     counts: Counter[Verdict] = Counter()
     kinds = set()
-    for name in NAMES:
+    # Neighbouring names have similar changes, so this order reaches the counts sooner.
+    for name in sorted(NAMES, key=stable_hash):
         changes = compare(*sides(name)).changes
         counts.update({each.verdict for each in changes})
         kinds |= {each.kind for each in changes}
+        if all(counts[verdict] >= 4 for verdict in Verdict) and len(kinds) >= 25:
+            break
+    else:
+        pytest.fail(f"too few cases: {counts}, {kinds}")
 
     assert len(NAMES) >= 100
-    assert all(counts[verdict] >= 4 for verdict in Verdict), counts
-    assert len(kinds) >= 25, kinds

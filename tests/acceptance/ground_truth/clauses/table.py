@@ -5,7 +5,7 @@ from collections import defaultdict
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc_grammar.build import build_parser
+from planc.syntax.parser_cache import load_parser
 
 FOLDER = Path(__file__).parent
 _CHOICE = re.compile(r"<<(.*?)~(.*?)>>")
@@ -77,7 +77,7 @@ def rows() -> list[Row]:
 
 def clauses_of_grammar() -> set[str]:
     """Return each alternative of the grammar, and each of its optional parts as `rule.word`."""
-    lark = build_parser()
+    lark = load_parser()
     words = {each.name for each in lark.terminals if each.pattern.value.isalpha()}
     forms = defaultdict(list)
     for rule in lark.rules:
