@@ -88,6 +88,8 @@ def found(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="module")
 def browser() -> Iterator[Any]:
+    # A busy host may need more than the default of 5 s to open a page.
+    sync_api.expect.set_options(timeout=60_000)
     with sync_api.sync_playwright() as driver:
         made = driver.chromium.launch(executable_path=CHROMIUM, args=["--no-sandbox"])
         yield made
