@@ -226,16 +226,6 @@ BROKEN_IN_SERIES = ExcuseRule(
     "read",
     "{count} failed even without an overlap or a fault: {reads}",
 )
-OWN_LOCK = ExcuseRule(
-    "own lock",
-    "While planc holds a call at a statement, a lock of the service may make the other call wait. "
-    "planc takes that for a way to be correct. But the lock does not stop another replica, and it "
-    "may cover only that statement, and not the check before it.",
-    "`repeat 10 times together` around the call, and an `expect` after it",
-    "trial",
-    "the service made the second call wait in {count} of {calls}, so the calls may not have "
-    "overlapped",
-)
 
 EXCUSES = tuple(each for each in list(globals().values()) if isinstance(each, ExcuseRule))
 """All rows, in the order of this file."""

@@ -37,7 +37,7 @@ class Service:
         self.time, self.due, self.serial, self.reads = 0.0, [], 100, 0
         self.tables, self.sent, self.statements = deepcopy(FIRST_TABLES), Counter(), []
         self.visibility, self.sender = SERVER, "worker"
-        effects = SimpleNamespace(count=self.sent.copy, of_workers=Counter())
+        effects = SimpleNamespace(count=self.sent.copy, keys=Counter, of_workers=Counter())
         self.observer = Observer(self, self, Journal(), effects, lambda: self.time)
         self.ledger = Ledger(self.observer, lambda sender: sender.rstrip("12"), {"worker"})
         self.job_finder = JobFinder(self.ledger)

@@ -1,7 +1,7 @@
 """The handing over of a block's record and results to the engine."""
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -55,6 +55,7 @@ class BlockResults:
     recorder: Recorder
     block: ExploreTogether
     facts: BlockFacts
+    _suspicions: set[str] = field(default_factory=set)
 
     def announce_broken_calls(self, entries: Iterable[StudiedCall]) -> None:
         for entry in entries:
@@ -66,6 +67,12 @@ class BlockResults:
         if not self.block.known:
             for alarm, _ in findings_among(failures, ()):
                 self.recorder.announce(alarm.location, TEXT, finding_text.headline(alarm))
+
+    def announce_suspicion(self, text: str) -> None:
+        """A block with known harms would print those in each run."""
+        if self.recorder.counts_failures and not (self.block.known or text in self._suspicions):
+            self._suspicions.add(text)
+            self.config.announce(text)
 
     def record(
         self, journal: Journal, further: Sequence[FurtherStack], session: RaceSession

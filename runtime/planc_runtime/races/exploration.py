@@ -15,6 +15,7 @@ from planc_runtime.plan.statements.overlaps import ExploreTogether
 from planc_runtime.races.block_results import BlockResults, block_facts
 from planc_runtime.races.evidence.gatherer import Gatherer
 from planc_runtime.races.evidence.reach import reach_of
+from planc_runtime.races.explain.finding_text import suspicion_text
 from planc_runtime.races.explain.results import TEXT
 from planc_runtime.races.judge.alarms import has_new_finding
 from planc_runtime.races.judge.conclusion import broken_calls
@@ -53,6 +54,8 @@ class Exploration:
         self._gatherer = Gatherer(context.runner, context.services, logs)
         self._search = search = Search(context, self._gatherer, facts)
         self._gatherer.on_report = lambda: self._results.announce_findings(search.alarms)
+        announce = self._results.announce_suspicion
+        self._gatherer.on_suspicion = lambda alarm: announce(suspicion_text(alarm))
         # A check that is marked as a known bug may fail without failing the scenario.
         is_failure_final = recorder.counts_failures and not config.declaration.known_bugs
         search.stops_at_failure = config.options.stops_at_first_failure and is_failure_final
@@ -81,17 +84,13 @@ class Exploration:
 
     async def _on_first_stack(self) -> None:
         search, calls = self._search, sum(step.call is not None for step in self._block.steps)
-        stacks = FirstStack(search, self._pool, calls, self._results.announce_findings)
-
-        def note_slow_work() -> None:
-            self._watches.note_slow_work()
-            stacks.discard_early_trials()
+        announce = self._results.announce_findings, self._results.announce_suspicion
+        stacks = FirstStack(search, self._pool, calls, *announce)
 
         def record(*, is_complete: bool) -> None:
             search.journal.add(self._account(is_complete=is_complete))
             self._results.record(search.journal, stacks.further_stacks, self._session)
 
-        self._session.job_finder.on_slow_work = note_slow_work
         try:
             is_complete = await self._run_trials(stacks)
         except NeedsCloserLook:
@@ -148,7 +147,7 @@ class Exploration:
                 partial(self._account, is_complete=True),
                 self._pool,
                 self._config.options.stack,
-                has_watched_briefly=self._watches.has_watched_briefly,
+                may_begin_again=self._session.job_finder.is_brief,
             )
         await self._session.finish()
         verdict = Verdict(Result.PASSED, "the first stack has the results")
@@ -177,7 +176,11 @@ class Exploration:
     async def _find_missed_jobs(self) -> None:
         session, services, missed_jobs = self._session, self._services, self._missed_jobs
         entries = session.entries.values()
-        if not (uncalled := services.uncalled_by(entry.call for entry in entries)):
+        in_time = missed_jobs.without_sign([*entries], session.last_stage().contents)
+        uncalled = services.uncalled_by(entry.call for entry in entries)
+        if not (
+            uncalled := {each for each in uncalled if services.cluster_of(each) not in in_time}
+        ):
             return
         # A call that leaves all of its work to a missed job has been taken for a read.
         idle = [entry for entry in session.reads if entry.call.may_write or entry.is_link]

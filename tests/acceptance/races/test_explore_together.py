@@ -223,8 +223,7 @@ def test_one_worker_is_inconclusive_but_a_mutex_passes(tmp_path, mode, verdict):
 
     assert summary.verdict == verdict
     assert ("could not overlap" in summary.because) == (mode == "single")
-    excuses = [each.name for each in summary.expectations[-1].excuses]
-    assert ("own lock" in excuses) == (mode == "mutex")
+    assert mode == "single" or "without a hold" in summary.expectations[-1].measured
 
 
 @pytest.mark.nightly

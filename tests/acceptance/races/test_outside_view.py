@@ -104,7 +104,7 @@ def test_the_healthy_twin_passes_although_its_sessions_race(tmp_path):
     assert summary.expectations[-1].data["writes"] == dict.fromkeys(
         ["api.lend", "api.announce", "api.draw"], "tested"
     )
-    assert "not tried at a limit, because 26 calls reached none: api.draw" in summary.remarks
+    assert "not tried at a limit, because 11 calls reached none: api.draw" in summary.remarks
 
 
 @pytest.mark.nightly

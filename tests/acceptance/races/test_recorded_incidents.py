@@ -67,7 +67,9 @@ def test_a_healthy_service_passes_although_a_crash_ends_its_sessions(on_postgres
 
     assert summary.verdict == "passed"
     assert set(summary.expectations[-1].data["writes"].values()) == {"tested"}
-    assert any("only some writes met `crash postgres`" in each for each in summary.remarks)
+    assert any(
+        re.match("only `planc hunt` .* under `crash postgres`", each) for each in summary.remarks
+    )
     assert "7 under an incident" in summary.expectations[-1].measured
 
 
@@ -229,17 +231,17 @@ def test_a_refused_write_is_named_and_the_others_are_tested(on_postgres, tmp_pat
 
 @pytest.mark.nightly
 @pytest.mark.parametrize(
-    ("call", "is_named"), [("web_client.create_entry", True), ("visitor.sign_up", False)]
+    ("call", "harms"), [("web_client.create_entry", ["double-write"]), ("visitor.sign_up", [])]
 )
-def test_a_key_that_does_not_stop_a_repetition_is_named(on_postgres, tmp_path, call, is_named):
+def test_a_key_that_does_not_stop_a_repetition_fails(on_postgres, tmp_path, call, harms):
     project = shutil.copytree(on_postgres, tmp_path / "ledger")
     keyed = r'\g<0> header "Idempotency-Key" "k1"'
     edit(project / "plans/service_requests.plan", 'POST "/(entries|users)"', keyed)
 
     summary = run(project, "--calls", f"{call},{call}")
 
-    assert summary.verdict == "passed"
-    assert any(f"the idempotency key of {call};" in each for each in summary.remarks) is is_named
+    assert [each.split()[0] for each in findings(summary)] == harms
+    assert ("the key is ignored" in summary.because) is bool(harms)
 
 
 @pytest.mark.nightly
@@ -312,9 +314,7 @@ def test_the_worker_of_a_second_command_runs_and_needs_no_load_without_checks(
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("mode", ["healthy", "ticks"])
-def test_trials_during_the_watch_find_the_same_also_if_it_shows_a_slow_timer(
-    with_worker, tmp_path, monkeypatch, mode
-):
+def test_two_stacks_find_the_same_beside_a_slow_timer(with_worker, tmp_path, monkeypatch, mode):
     monkeypatch.setenv("PLANC_STACKS", "2")
     project = shutil.copytree(with_worker, tmp_path / "ledger")
     edit(project / "plans/start.plan", "healthy", mode)
@@ -330,7 +330,6 @@ def test_trials_during_the_watch_find_the_same_also_if_it_shows_a_slow_timer(
 
     assert findings(summary) == ['lost-update by web_client.create_nudge in "inbox"']
     assert summary.expectations[-1].data["stacks"] == 2
-    assert any("refunds" in each for each in summary.remarks) is (mode == "ticks")
 
 
 @pytest.mark.nightly

@@ -94,7 +94,7 @@ def explore(seed, lives):
 
     async def run():
         division = Division(stacks[0], lambda: None)
-        for each in stacks:
+        for each in stacks[1:]:
             division.add(each)
         await division.run(FixedSet((), await stacks[0].plan()))
         alarms = merged_alarms((), division.results.values())
@@ -108,23 +108,23 @@ def explore(seed, lives):
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("lives", [[1000], [1000] * 3, [1000] * 14, [0], [2, 1000], [9]])
 def test_the_trials_and_the_alarms_are_those_of_one_stack(seed, lives, monkeypatch):
-    monkeypatch.setattr(Search, "needless_trials", AsyncMock(return_value={}))
+    monkeypatch.setattr(Search, "skip_needless_trials", AsyncMock())
     monkeypatch.setattr(Search, "count_left_out", Mock())
     trials, alarms = explore(seed, [])
 
     assert alarms
-    assert sum(rank.round is Round.FURTHER for _, rank in trials) == 24
+    assert {rank.round for _, rank in trials} == {Round.FIRST, *ROUNDS} - {Round.FURTHER}
     assert explore(seed, lives) == (trials, alarms)
 
 
 def test_the_tallies_of_two_stacks_add_up():
-    first, other = Tally(overlapped={1}, behind_mutex=["a"]), Tally(overlapped={2})
+    first, other = Tally(overlapped={1}, one_job_at_a_time=["a"]), Tally(overlapped={2})
     other.done[Method.HOLD] = 3
 
     tally = summed(Tally(), [first, other, other])
 
-    assert (tally.overlapped, tally.behind_mutex, tally.done.total()) == ({1, 2}, ["a"], 6)
-    assert first == Tally(overlapped={1}, behind_mutex=["a"])
+    assert (tally.overlapped, tally.one_job_at_a_time, tally.done.total()) == ({1, 2}, ["a"], 6)
+    assert first == Tally(overlapped={1}, one_job_at_a_time=["a"])
 
 
 @pytest.mark.parametrize(
@@ -142,7 +142,7 @@ def test_only_data_that_planc_has_created_gets_further_stacks(databases, is_invi
     search = Search(SearchContext(runner, None), Mock(), BlockFacts(None))
 
     async def invite(pool):
-        with closing(FirstStack(search, pool, 0, Mock())) as first:
+        with closing(FirstStack(search, pool, 0, Mock(), Mock())) as first:
             await first.invite()
             return pool.wanted > 1
 

@@ -21,18 +21,18 @@ PLANNED = PlannedTrials(
         [Rank(Round.INCIDENTS, turn=turn) for turn in range(3)],
     ],
     own_pairs={0: [QUICK_PAIR]},
-    needless={},
+    groups_of_calls={"api.quick": {QUICK_PAIR, LIMIT}, "api.slow": {SLOW_PAIR}},
 )
-OFFER = (Round.FURTHER, False, Rank(Round.FURTHER))
+SLOW_FIRST = PLANNED._replace(ranks=[[Rank(Round.FIRST, turn=2)], *PLANNED.ranks[1:]])
 BROKEN = frozenset([NoRecovery("db1")])
 
 
 class Stack:
     """Its slow pair lasts until no other stack can do anything."""
 
-    def __init__(self, log, *, offers=False, lost_at=None):
+    def __init__(self, log, *, lost_at=None):
         self.log, self.rounds, self.known = log, [], []
-        self._offers, self._lost_at = offers, lost_at
+        self._lost_at = lost_at
 
     async def run(self, batch, precedents):
         for _ in range(500 if batch.group == SLOW_PAIR else 1):
@@ -42,21 +42,21 @@ class Stack:
         self.rounds.append(batch.round)
         self.known.append(precedents)
         self.log.append(batch.group)
-        has_offer = self._offers and batch.round is Round.FIRST
-        return BatchResult([], [OFFER] * has_offer, BROKEN if batch.turn == 1 else frozenset())
+        return BatchResult([], BROKEN if batch.turn == 1 else frozenset())
 
     async def finish(self, _groups):
         self.log.append(self)
 
 
-def divide(first, *further):
-    """Run all batches. The stacks take their first ones in the given order."""
+def divide(first, *further, known=()):
+    """Run all batches. The further stacks are the first to take one."""
 
     async def run():
         division = Division(first, lambda: None)
-        for each in (*further, first):
+        for each in further:
             division.add(each)
-        await division.run(FixedSet((), PLANNED))
+        division._stacks.reverse()
+        await division.run(FixedSet(known, PLANNED))
 
     asyncio.run(run())
 
@@ -69,11 +69,18 @@ def test_a_limit_and_the_incidents_do_not_wait_for_another_pair():
     assert log == [QUICK_PAIR, LIMIT, *[INCIDENTS] * 3, SLOW_PAIR, further]
 
 
-def test_a_stack_has_no_limit_and_no_incident_before_the_further_trials_of_its_pair():
-    divide(Stack([]), further := Stack([], offers=True))
+@pytest.mark.parametrize(
+    ("call", "groups"),
+    [
+        ("api.slow", [SLOW_PAIR]),
+        ("api.quick", [QUICK_PAIR, LIMIT]),
+        ("api.read", [QUICK_PAIR, SLOW_PAIR, INCIDENTS]),
+    ],
+)
+def test_a_known_harm_that_has_not_shown_gets_the_variations_of_its_call(call, groups):
+    divide(first := Stack([]), known=[Mock(KnownHarm, call=call)])
 
-    assert further.rounds[:2] == [Round.FIRST, Round.FURTHER]
-    assert further.rounds == sorted(further.rounds)
+    assert first.log == [QUICK_PAIR, SLOW_PAIR, LIMIT, *[INCIDENTS] * 3, *groups]
 
 
 @pytest.mark.parametrize("lost_at", [Round.FIRST, Round.LIMITS, Round.INCIDENTS])
@@ -83,42 +90,23 @@ def test_the_first_stack_repeats_all_batches_of_a_lost_one(lost_at):
     assert first.log == [SLOW_PAIR, QUICK_PAIR, LIMIT, *[INCIDENTS] * 3]
 
 
-def test_further_stacks_work_before_the_first_joins_and_finish_only_afterwards():
-    first, further = Stack([]), Stack([])
-
-    async def run():
-        all_done = asyncio.Event()
-        division = Division(first, lambda: len(division.results) == 6 and all_done.set())
-        division.add(further)
-        trials = asyncio.create_task(division.run(FixedSet((), PLANNED)))
-        await all_done.wait()
-        assert further not in further.log
-        division.add(first)
-        await trials
-
-    asyncio.run(run())
-
-    assert (first.log, further.log[-1]) == ([], further)
-
-
 def test_a_batch_learns_what_earlier_ones_have_awaited_in_vain():
     divide(first := Stack([]))
 
     assert first.known[-3:] == [frozenset(), frozenset(), BROKEN]
 
 
-def test_a_stop_awaits_the_first_stack_and_no_other():
-    first, further = Stack([]), Stack([])
-
-    async def run(*stacks):
-        division = Division(first, lambda: division.stop())
-        for each in stacks:
-            division.add(each)
-        await division.run(FixedSet((), PLANNED))
+@pytest.mark.parametrize(
+    ("planned", "groups"), [(PLANNED, [QUICK_PAIR]), (SLOW_FIRST, [SLOW_PAIR, QUICK_PAIR])]
+)
+def test_a_stop_awaits_the_first_stack_and_no_other(planned, groups):
+    async def run():
+        division = Division(Stack([]), lambda: division.stop())
+        division.add(Stack([]))
+        await division.run(FixedSet((), planned))
         return [batch.group for batch in division.results]
 
-    assert asyncio.run(run(first, further)) == [QUICK_PAIR]
-    assert asyncio.run(run(further, first)) == [QUICK_PAIR, SLOW_PAIR]
+    assert asyncio.run(run()) == groups
 
 
 @pytest.mark.parametrize(

@@ -39,7 +39,7 @@ def runner_of(service):
 def pair_of(write, workers=()):
     runner = Mock(session=Mock(reads=()), observer=Mock(journal=Journal()))
     context = SearchContext(runner, Mock(services=Mock(workers=workers)))
-    return Pair(context, [(write, write, None)], Distance.SAME_ROWS, 1)
+    return Pair(context, [(write, write, None)], Distance.SAME_ROWS, 1, is_variation=False)
 
 
 def reply(status):
@@ -255,3 +255,16 @@ def test_a_worker_that_an_incident_has_ended_is_awaited_again(service, has_resta
     asyncio.run(start.wait_again({"worker"}, []))
 
     assert service.tables["scheduler"][0]["runs"] == has_restarted
+
+
+@pytest.mark.parametrize(("has_stored", "least", "most"), [(False, 0, 0.5), (True, 3, 4)])
+def test_a_failed_write_has_a_job_only_if_it_has_stored_something(service, has_stored, least, most):
+    job = count("totals", "sold")
+    entry = asyncio.run(service.with_job_found(job, delay=2.0))
+    entry.at_response = entry.change
+    stage = asyncio.run(service.order(job, 3) if has_stored else service.restore())
+    began = service.time
+
+    asyncio.run(runner_of(service).conclude(stage, [Write(entry)], [reply(500)]))
+
+    assert least <= service.time - began < most  # The clock is virtual.

@@ -1,7 +1,6 @@
 """A watch of the idle system serves other stacks and runs, unless they have seen something else."""
 
 import asyncio
-from unittest.mock import Mock
 
 import pytest
 from tests.support.virtual_service import SOLD, Service, count, insert, sent_by
@@ -77,42 +76,13 @@ def test_a_damaged_file_is_ignored(kept, text):
     assert kept.read() is None
 
 
-def test_a_further_stack_does_not_follow_a_call_that_had_no_job_on_the_first(service, kept):
-    kept.write(Watched(needs_closer_look=True, prompt_calls=["shop.order"]))
-    service.job_finder.prompt_on_first_stack = kept.prompt_calls
+def test_a_further_stack_ends_its_watch_with_that_of_the_first(service, kept):
+    kept.write(Watched(needs_closer_look=True))
+    service.job_finder.is_brief, service.job_finder.is_vouched_for = True, kept.has_no_slow_work
 
     asyncio.run(service.with_job_found(None))
 
     assert service.time < 1.5
-
-
-def watched(monkeypatch, delay, timer_period=None, *, is_brief):
-    """Return a service after its watch, its outline, and whether it has shown slow work."""
-    service, on_slow_work = Service(), Mock()
-    monkeypatch.setattr(asyncio, "sleep", service.sleep)
-    if timer_period:
-        service.every(timer_period, HEARTBEAT)
-    service.job_finder.may_watch_briefly = lambda: is_brief
-    service.job_finder.on_slow_work = on_slow_work
-    write = asyncio.run(service.with_job_found(JOB, delay))
-    return service, service.job_finder.outline([write]), on_slow_work.called
-
-
-def test_a_brief_watch_is_as_good_as_a_whole_one_if_the_job_is_prompt(monkeypatch):
-    first, whole, is_slow = watched(monkeypatch, 0.3, is_brief=False)
-    further, brief, _ = watched(monkeypatch, 0.3, is_brief=True)
-
-    assert (brief, is_slow) == (whole, False)
-    assert further.time < first.time / 3
-
-
-@pytest.mark.parametrize(("delay", "timer_period"), [(3.0, None), (0.3, 4.0), (0.3, 9.0)])
-def test_the_whole_watch_shows_what_a_brief_one_has_missed(monkeypatch, delay, timer_period):
-    _, whole, is_slow = watched(monkeypatch, delay, timer_period, is_brief=False)
-    _, brief, _ = watched(monkeypatch, delay, timer_period, is_brief=True)
-
-    assert is_slow
-    assert brief != whole
 
 
 def test_a_run_that_is_too_short_for_a_timer_still_learns_of_it(run, kept, monkeypatch):

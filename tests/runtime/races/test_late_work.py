@@ -2,10 +2,11 @@
 
 import asyncio
 from copy import deepcopy
+from itertools import product
 from unittest.mock import AsyncMock, Mock
 
 import pytest
-from tests.support.virtual_service import MAIL, SQLITE, TLS, count, insert, post, sent_by
+from tests.support.virtual_service import MAIL, SERVER, SQLITE, TLS, count, insert, post, sent_by
 
 from planc_runtime.races.record.calls import StudiedCall
 from planc_runtime.races.stack.stages import Stage
@@ -88,17 +89,23 @@ class Block:
         return not self.job_finder.may_hurry
 
 
-def test_writes_without_jobs_share_one_window(service):
+@pytest.mark.parametrize("visibility", [SERVER, SQLITE])
+def test_writes_without_jobs_share_one_window(service, visibility):
+    service.visibility = visibility
+
     assert not Block(service).has_sign_of_job()
     assert service.time == pytest.approx(3 * REQUEST + 2 * PAUSE + LONGEST_DELAY, abs=0.2)
 
 
-@pytest.mark.parametrize("job", JOBS)
-def test_no_delay_hides_a_job(service, job, monkeypatch):
+@pytest.mark.parametrize(
+    ("job", "visibility"), [*product(JOBS, [SERVER]), *product([*JOBS][:3], [SQLITE])]
+)
+def test_no_delay_hides_a_job(service, job, visibility, monkeypatch):
     missed = []
     for position in range(3):
         for delay in (0.07 * each for each in range(1, 36)):
             fresh = type(service)()
+            fresh.visibility = visibility
             monkeypatch.setattr(asyncio, "sleep", fresh.sleep)
             if not Block(fresh, JOBS[job], delay, position).has_sign_of_job():
                 missed.append((position, delay))
@@ -130,9 +137,8 @@ def test_a_write_that_cannot_be_repeated_needs_its_own_window(service):
     assert block.has_sign_of_job()
 
 
-@pytest.mark.parametrize("visibility", [SQLITE, TLS])
-def test_each_write_is_followed_if_queries_are_invisible(service, visibility):
-    service.visibility = visibility
+def test_each_write_is_followed_if_commits_are_invisible(service):
+    service.visibility = TLS
 
     asyncio.run(Block(service).run_in_order())
 
@@ -142,7 +148,8 @@ def test_each_write_is_followed_if_queries_are_invisible(service, visibility):
 def test_a_further_stack_takes_the_word_of_the_first(service):
     asyncio.run((block := Block(service)).run_in_order())
     began = service.time
+    service.job_finder.is_vouched_for = lambda: service.time > began + 1.5
 
-    asyncio.run(LateWorkWatch(block).run(is_needless=lambda: service.time > began + 1.5))
+    asyncio.run(LateWorkWatch(block).run())
 
     assert service.time < began + 2

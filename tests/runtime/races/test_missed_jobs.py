@@ -19,6 +19,7 @@ from tests.support.virtual_service import (
 from planc_runtime.races.study.missed_jobs import MissedJobs
 
 PACK = update("orders", 0, item="packed")
+POLL = "SELECT id from orders"
 JOBS = [
     pytest.param(count("totals", "sold"), "totals", id="another table"),
     pytest.param(PACK, "orders", id="the write's row"),
@@ -152,3 +153,19 @@ def test_a_write_whose_login_has_ended_gets_fresh_records(service, write):
 
 def test_a_write_that_no_longer_works_is_listed(service, write):
     assert search(service, write, post(MAIL), works=lambda start: False).refused == [write]
+
+
+@pytest.mark.parametrize(
+    ("in_trials", "in_time"),
+    [(lambda service: service.log(POLL), {"web", "worker"}), (PACK, {"web"})],
+)
+def test_a_worker_that_polled_in_time_is_in_doubt_only_after_a_new_statement(
+    service, in_trials, in_time
+):
+    service.every(1.0, lambda _: service.log(POLL))
+    service.observer.effects.used_routes = set()
+    write = asyncio.run(service.with_job_found(None))
+    in_trials(service)
+    service.observer.clear()
+
+    assert MissedJobs(service.job_finder, None).without_sign([write], service.tables) == in_time

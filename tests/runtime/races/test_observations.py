@@ -42,7 +42,7 @@ from planc_runtime.races.stack.sender import Call
 from planc_runtime.races.study.session import RestoreFailed
 from support.scripted_trials import studied
 
-TRIAL = Trial(Method.HOLD, Rank(Round.FURTHER))
+TRIAL = Trial(Method.HOLD, Rank(Round.SECOND))
 
 
 def view(status):
@@ -143,7 +143,7 @@ def test_a_request_belongs_to_the_node_that_has_sent_it():
     assert effects.of_workers == {route: 1}
 
 
-def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypatch):
+def test_the_search_after_a_failed_restore_gets_all_its_trials(monkeypatch):
     subject = Subject(0, SubjectKind.PAIR, (studied("api.vote"),))
     first, second = (
         Mock(Pair, entries=subject.entries, subject=subject, pending=[TRIAL] * 30) for _ in range(2)
@@ -162,9 +162,9 @@ def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypat
     runner = MagicMock(observer=Mock(now=float, journal=Journal()))
     search = Search(SearchContext(runner, Mock()), Mock(ruling_on=ruling_on), BlockFacts(None))
 
-    asyncio.run(FirstStack(search, None, 1, Mock()).run())
+    asyncio.run(FirstStack(search, None, 1, Mock(), Mock()).run())
 
-    assert rulings[second] == 24
+    assert rulings[second] == 30
 
 
 def test_an_interrupt_keeps_the_findings_so_far(monkeypatch):

@@ -41,7 +41,7 @@ def test_a_call_is_held_at_a_log_only_if_it_queries_that_log():
         return [write.trace.index(point.statement) for _, point in holds(write.trace, write, write)]
 
     assert places_of_holds(logging) == [2]
-    assert places_of_holds(locking) == [4, 0, 2, 3]
+    assert places_of_holds(locking) == [0, 4, 2, 3]
 
 
 def test_the_first_query_of_a_new_connection_is_no_read_before_a_change():

@@ -4,13 +4,7 @@ from collections.abc import Iterator
 
 from planc_runtime.engine.record.claims import Explored
 from planc_runtime.history.verdict import Verdict
-from planc_vocabulary.excuses import (
-    BOOKKEEPING,
-    BROKEN_IN_SERIES,
-    OTHER_REQUESTS,
-    OWN_LOCK,
-    PENDING_JOB,
-)
+from planc_vocabulary.excuses import BOOKKEEPING, BROKEN_IN_SERIES, OTHER_REQUESTS, PENDING_JOB
 from planc_vocabulary.phrases import first_few
 from planc_vocabulary.result_kinds import Excused
 
@@ -33,5 +27,3 @@ def _excuses(claim: Explored) -> Iterator[Excused]:
         reads = [f"{read} after {writes or 'the set-up'}" for read, writes in broken]
         count = len({read for read, _ in broken})
         yield BROKEN_IN_SERIES.used(count, reads=first_few(reads, _LISTED))
-    if waited := claim.behind_mutex:
-        yield OWN_LOCK.used(len(waited), calls=first_few(sorted(set(waited)), _LISTED))

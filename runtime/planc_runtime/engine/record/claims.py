@@ -314,8 +314,6 @@ class Explored:
     """The calls whose repetition is acknowledged but ignored while their job is pending."""
     broken_in_series: tuple[tuple[str, str], ...] = ()
     """The reads that fail after serial writes too, each with those writes."""
-    behind_mutex: tuple[str, ...] = ()
-    """For each trial in which the service itself has made the second call wait, that call."""
 
 
 OfFlows = TimedFlows | CheckedFlows | ResumedFlow | PerishedFlows

@@ -120,6 +120,22 @@ class Incidents:
         async with self._lasting("partition", *([node] for node in nodes), *rest):
             yield reset_connections
 
+    @asynccontextmanager
+    async def away(self, incident: BlockIncident) -> AsyncIterator[None]:
+        """Keep the nodes of a restart, an isolation or a pause from answering."""
+        nodes = self.nodes_of(incident)
+        if incident.kind is Incident.RESTART:
+            await self.stop(nodes)
+            yield
+            await self.services.restart(nodes)
+        elif incident.kind is Incident.ISOLATE:
+            async with self.isolated(nodes) as reset_connections:
+                yield
+                await reset_connections()
+        else:
+            async with self.paused(nodes):
+                yield
+
     async def stop(self, nodes: Sequence[ClusterNode]) -> None:
         await self._inject("stop", nodes)
 

@@ -90,6 +90,7 @@ class Gatherer:
         self._observer, self._journal = runner.observer, runner.observer.journal
         self.on_report: Callable[[], None] = lambda: None
         """It is called as soon as the results have a new alarm."""
+        self.on_suspicion: Callable[[Alarm], None] = lambda _: None
         self._pauses: AsyncIterator[None] | None = None
         self._serial_run: StagedRun | None = None
 
@@ -102,9 +103,11 @@ class Gatherer:
         unconfirmed = len(judge.results.tally.unconfirmed)
         try:
             while isinstance(need := judge.step, Need):
-                reported = len(judge.results.reported)
+                reported, suspected = len(judge.results.reported), len(judge.results.suspicions)
                 journal.add(await self._answered(need, performer))
                 self._take_up([alarm for _, alarm in judge.results.reported[reported:]])
+                for alarm in judge.results.suspicions[suspected:]:
+                    self.on_suspicion(alarm)
         except BaseException:
             journal.add(Abandoned())
             raise

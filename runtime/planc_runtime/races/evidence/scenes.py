@@ -18,7 +18,8 @@ class Scenes:
 
     runner: Runner
     omissions: Omissions
-    _undisturbed: dict[StudiedCall, StagedRun | None] = field(default_factory=dict)
+    undisturbed: dict[StudiedCall, StagedRun | None]
+    """The latest run of each write without a fault."""
     _sound_reads: dict[StudiedCall, list[StudiedCall]] = field(default_factory=dict)
 
     async def sound_reads(self, write: StudiedCall) -> Sequence[StudiedCall]:
@@ -35,13 +36,14 @@ class Scenes:
     async def other_writes(self, write: StudiedCall) -> list[Run]:
         """Return a run of each other write that can be repeated."""
         runner, runs = self.runner, list[Run]()
-        for entry in runner.session.writes:
+        writes = runner.session.writes
+        for entry in (e for e in writes if not e.is_writing_get or e in distinct(writes)):
             if entry is write or entry.position in self.omissions.unrepeatable:
                 continue
-            whole = self._undisturbed.get(entry)
+            whole = self.undisturbed.get(entry)
             is_outdated = whole and whole.start.is_fresh != entry.needs_fresh_records
             # A confirmation follows a restart, after which the connections must be opened again.
-            if runner.is_patient or is_outdated or entry not in self._undisturbed:
-                whole = self._undisturbed[entry] = await repeatable_run(runner, entry)
+            if runner.is_patient or is_outdated or entry not in self.undisturbed:
+                whole = self.undisturbed[entry] = await repeatable_run(runner, entry)
             runs += [whole] if whole else []
         return runs

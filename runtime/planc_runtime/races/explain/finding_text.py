@@ -28,6 +28,10 @@ def headline(alarm: Alarm) -> str:
     return f"{_occasion(alarm)}, {_consequence(alarm)}"
 
 
+def suspicion_text(alarm: Alarm) -> str:
+    return f"suspected: {headline(alarm)}; planc now checks whether that lasts and recurs"
+
+
 def question(alarm: Alarm, undecided: Sequence[Alarm]) -> str:
     """Describe a harm that only the plan can weigh, with one line for each answer.
 
@@ -48,9 +52,13 @@ def _occasion(alarm: Alarm) -> str:
     name = alarm.culprit.call.name
     if name not in alarm.calls:
         name = alarm.calls[0]
+    if alarm.has_one_key:
+        return f"when {name} is sent twice in a row with one idempotency key"
     if alarm.is_undisturbed:
         return f"when {name} is at most delayed"
     if (fault := alarm.trial.incident) is not None:
+        if alarm.trial.has_whole_session:
+            return f"when the calls of the block are sent many times during `{fault.text}`"
         if alarm.kind is Harm.NO_RECOVERY and not alarm.broken:
             return f"after `{fault.text}`"
         if alarm.trial.is_of_worker:
@@ -85,6 +93,10 @@ def _consequence(alarm: Alarm) -> str:
     match kind:
         case Harm.LOST_UPDATE if alarm.places[0].aspect is Aspect.SENT:
             return f"both succeed, but a request to {place} is missing"
+        case Harm.DOUBLE_EFFECT if alarm.has_several_keys:
+            return f"{place} gets its request twice, and the idempotency keys differ"
+        case Harm.DOUBLE_WRITE if alarm.has_one_key:
+            return f"the key is ignored: both calls change {place}"
         case Harm.DOUBLE_EFFECT:
             return f"{place} gets more requests than in series"
         case Harm.BOTH_SUCCEED:

@@ -1,11 +1,13 @@
 """The remarks on a block: what was not tested, and how its trials were run and compared."""
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 
 from planc_runtime.races.explain import finding_text
 from planc_runtime.races.explain.trial_list import row_of
 from planc_runtime.races.judge.accounting import Account
 from planc_runtime.races.judge.conclusion import Conclusion
+from planc_runtime.races.judge.stack_results import ListedTrial
 from planc_runtime.races.record.calls import StudiedCall
 from planc_runtime.races.record.changes import Aspect, Place
 from planc_runtime.races.record.trials import Ending
@@ -20,6 +22,7 @@ type _NameList = tuple[str, Iterable[str]]
 def notes_on(conclusion: Conclusion) -> list[str]:
     accounts = conclusion.accounts
     notes = [
+        *_left_to_hunt(conclusion),
         *_omissions(conclusion),
         *map(Routine, _about_trials(conclusion)),
         *[*each.reach.stores.blind_spots for each in accounts],
@@ -41,8 +44,46 @@ def _merged(lists: Iterable[_NameList]) -> Iterator[str]:
             yield start + some_names(names) + end
 
 
+def _left_to_hunt(conclusion: Conclusion) -> Iterator[str]:
+    """These are the numbers of the report's table. A hunt counts them itself."""
+    listed, omissions = conclusion.tally.listed, conclusion.omissions
+    left_out = [each for each in listed if each.ending is Ending.LEFT_OUT]
+    tried = {each.subject.entries for each in listed if each.ending is not Ending.LEFT_OUT}
+    kinds = Counter(_kind_of_variation(each, each.subject.entries in tried) for each in left_out)
+    parts = []
+    if left_out:
+        counts = ", ".join(f"{count:,} {kind}" for kind, count in kinds.most_common())
+        parts.append(f"{len(left_out):,} of {plural(len(listed), 'trial')} ({counts})")
+    if omissions.untried_limits:
+        parts.append(f"the limits of {plural(omissions.untried_limits, 'write')}")
+    if omissions.higher_limits:
+        parts.append(f"limits above 10 for {plural(omissions.higher_limits, 'write')}")
+    if conclusion.block.is_hunt or not parts:
+        return
+    text = f"only `planc hunt` tries {', and '.join(parts)}"
+    # After a failure, the reader has more urgent things to do.
+    yield Routine(text) if any(each.known is None for each in conclusion.findings) else text
+
+
+def _kind_of_variation(listed: ListedTrial, is_tried: bool) -> str:
+    trial = listed.trial
+    if trial.incident is not None:
+        return f"under `{trial.incident.text}`"
+    if not trial.method.is_overlap:
+        return trial.method.value
+    return "with other holds" if is_tried else "of other pairs of writes"
+
+
 def _omissions(conclusion: Conclusion) -> Iterator[str]:
     """Yield what was not tested, although no line of the plan is needed to accept that."""
+    judged = {each.culprit.call.name for each in conclusion.alarms if each.has_one_key}
+    flows = (e for e in conclusion.first.known.session.writes if e.call.is_flow)
+    keyed = _names(e for e in flows if e.is_stored_again and e.call.has_idempotency_key)
+    if names := [each for each in keyed if each not in judged]:
+        yield (
+            f"not tested: the idempotency key of {some_names(names)}, because each call sends "
+            "other values: to test it, list its request in the block with a constant key"
+        )
     for place, call in conclusion.omissions.without_limit.items():
         yield (
             f"{call} kept lowering {place.table}.{place.column} and reached no "
@@ -52,13 +93,6 @@ def _omissions(conclusion: Conclusion) -> Iterator[str]:
 
 def _omissions_of_stack(account: Account) -> Iterator[_NameList]:
     session, reach = account.known.session, account.reach
-    keyed = (e for e in session.writes if e.is_stored_again and e.call.has_idempotency_key)
-    yield (
-        "not tested: the idempotency key of NAMES; two calls in a row are both stored, which no "
-        "trial counts as harm: to forbid it, send the call twice in another scenario, and "
-        "`expect` equal results",
-        _names(keyed),
-    )
     untested = {gap.call for gap in account.gaps()}
     idle = (e for e in session.reads if e.call.may_write and e.call.name not in untested)
     yield "taken for reads, because they changed no record: NAMES", _names(idle)
@@ -75,19 +109,9 @@ def _about_trials(conclusion: Conclusion) -> Iterator[str]:
         yield f"further stacks ran some of the trials; their logs are in {', '.join(folders)}"
     for number in (each.heading.number for each in conclusion.lost):
         yield f"the trials of stack-{number} were repeated, because it ended without a pass"
-    # These are the numbers of the report's table. A hunt counts them itself.
-    left_out, total = len(tally.trials_with(Ending.LEFT_OUT)), len(tally.listed)
-    if (left_out or omissions.untried_limits) and not block.is_hunt:
-        parts = [f"{left_out} of {plural(total, 'trial')}"] if left_out else []
-        if omissions.untried_limits:
-            parts.append(f"the limits of {plural(omissions.untried_limits, 'write')}")
-        yield f"left out: {', and '.join(parts)}; `planc hunt` runs them"
-    incidents = filter(None, (each.incident for each in tally.trials_with(Ending.LEFT_OUT)))
-    if spared := " and ".join(sorted({f"`{each.text}`" for each in incidents if each.is_slow})):
-        yield f"only some writes met {spared}; `planc hunt` tries the others"
     unused = (row_of(each) for each in tally.listed if each.ending is Ending.NOT_NEEDED)
-    if needless := [f"{each['calls']} under `{each['schedule']}`" for each in unused]:
-        yield f"not needed, because they could show nothing new: {first_few(needless, 6)}"
+    if needless := dict.fromkeys(f"{each['calls']} under `{each['schedule']}`" for each in unused):
+        yield f"not needed, because they could show nothing new: {first_few([*needless], 6)}"
     if conclusion.void:
         yield f"{plural(conclusion.void, 'trial')} tested nothing: no call was held or accepted"
     for reason in dict.fromkeys(omissions.unreached_limits.values()):

@@ -40,6 +40,10 @@ def remedy_for(alarm: Alarm) -> str | None:
             return None
         case Harm.SERVER_ERROR if not _may_have_conflict(alarm):
             return None
+        case Harm.DOUBLE_EFFECT if alarm.has_several_keys:
+            return "derive the idempotency key from the record, so that each attempt has the same"
+        case Harm.DOUBLE_WRITE if alarm.has_one_key:
+            return "store the key under a unique index, in the transaction of the write"
         case Harm() as harm:
             return _remedy(alarm, harm)
         case _:

@@ -2,6 +2,7 @@
 
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import filterfalse
 from typing import Any, NamedTuple
 
 from planc_runtime.clients.exchange_text import error_text, exchange_of
@@ -58,7 +59,7 @@ def results_of(conclusion: Conclusion) -> Iterator[BlockResult]:
         return
     for invariant in conclusion.invariants:
         yield BlockResult(invariant.location, Seen(_of_invariant(invariant, conclusion.block)))
-    for known in conclusion.absent_known_harms if conclusion.is_exhaustive else ():
+    for known in filter(conclusion.is_fixed, conclusion.absent_known_harms):
         yield BlockResult(known.location, Seen(Verdict(Result.PASSED, "no trial has shown it")))
     yield BlockResult(conclusion.block.location, _of_trials(conclusion))
 
@@ -149,7 +150,7 @@ def _remarks(conclusion: Conclusion, writes: Mapping[str, str]) -> Iterator[str]
         line = f"expect no {ADVISORY} {finding_text.target(alarm)}"
         yield f"advisory: {finding_text.headline(alarm)}; to fail on it, write: {line}"
     yield from notes_on(conclusion)
-    for known in () if conclusion.is_exhaustive else conclusion.absent_known_harms:
+    for known in filterfalse(conclusion.is_fixed, conclusion.absent_known_harms):
         yield f"the known {known.harm} by {known.call} did not show in this run"
 
 
@@ -179,7 +180,7 @@ def _with_excuses(verdict: Verdict, conclusion: Conclusion) -> Explored:
         (read.call.name, " and ".join(sorted({each.entry.call.name for each in order})))
         for read, order in conclusion.broken_in_series
     }
-    return Explored(verdict, *different, repeated, tuple(sorted(broken)), (*tally.behind_mutex,))
+    return Explored(verdict, *different, repeated, tuple(sorted(broken)))
 
 
 def _replay(alarm: Alarm, block: BlockFacts) -> str:

@@ -18,6 +18,8 @@ def row_of(listed: ListedTrial) -> dict[str, str]:
 
 def _schedule(trial: Trial, names: Sequence[str]) -> str:
     if trial.incident is not None:
+        if trial.has_whole_session:
+            return f"{trial.incident.text}, with all calls of the block"
         if trial.is_between_statements:
             return f"{trial.incident.text}, between the statements of the job"
         is_outage = trial.incident.kind == Incident.RESTART

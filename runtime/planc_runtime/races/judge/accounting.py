@@ -151,13 +151,19 @@ class Account:
             yield Gap(
                 name, "the time ended before its first trials: write a longer time after `for`"
             )
-        elif position not in self.tally.overlapped and not self.block.selection:
+        elif not (self._has_overlapped(entry) or self.block.selection):
             yield Gap(
                 name, "each overlap was refused: if the service has a rate limit, turn it off"
             )
         for table in sorted(entry.unrepeated_tables):
             reason = f"on fresh records it does not change {table}: take its ids from responses"
             yield Gap(name, reason, is_idle=True, tables=[table])
+
+    def _has_overlapped(self, entry: StudiedCall) -> bool:
+        """A page that the block opens several times overlaps itself only once."""
+        pages = (e for e in self.known.session.writes if e.is_writing_get and entry.is_writing_get)
+        alike = (each for each in pages if each.call.request == entry.call.request)
+        return any(each.position in self.tally.overlapped for each in (entry, *alike))
 
     def _missing_interruptions(self, entry: StudiedCall) -> Iterator[Gap]:
         name, tally, stores = entry.call.name, self.tally, self.reach.stores

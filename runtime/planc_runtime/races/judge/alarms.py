@@ -63,6 +63,8 @@ class Alarm:
     """Whether a line of the plan makes an advisory or an undecided harm a failure."""
     is_undisturbed: bool = False
     """Whether the trial's fault or overlap did not come about, so that its call only ran."""
+    has_one_key: bool = False
+    """Whether its run has sent a write twice in series, with the same idempotency key."""
     logged: Sequence[str] = ()
     """The errors in the nodes' logs during the trial of a server error."""
     stack: int = 1
@@ -103,6 +105,12 @@ class Alarm:
     def is_acknowledged(self) -> bool:
         calls = zip(self.run.writes, self.run.replies, strict=True)
         return all(write.entry.acknowledgement.matches(reply) for write, reply in calls)
+
+    @property
+    def has_several_keys(self) -> bool:
+        """Whether a mock has got different idempotency keys at its first place, as in a retry."""
+        runs = (self.run, self.references.get("retried", self.run))
+        return any(not each.with_several_keys.isdisjoint(self.places[:1]) for each in runs)
 
     def adds_nothing_to(self, reported: Sequence[Alarm]) -> bool:
         """Return whether the alarms so far say the same, and print each line that it needs."""

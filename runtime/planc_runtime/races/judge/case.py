@@ -15,6 +15,8 @@ LONGEST_REPAIR = 90.0
 """Seconds in which a job must be done again, or a cache expire. Many leases last a minute."""
 OUTAGE = 1.0
 """The most seconds for which an outage awaits the answer to its write."""
+USUAL_DELAY = 5.0
+"""The seconds for which a read may lag or a call may fail after an incident without a word."""
 LONGEST_PERIOD = 10.5
 """Seconds. A slower timer rarely fires both in a trial and in its confirmation."""
 
@@ -40,8 +42,6 @@ class Case:
         attempt, tally = (yield from need), self.results.tally
         if attempt.single_worker is not None:
             tally.single_workers.add(attempt.single_worker)
-        if attempt.is_behind_mutex:
-            tally.behind_mutex.append(self.subject.entries[1 - need.trial.first].call.name)
         if attempt.run is None:
             raise (attempt.miss or Miss.VOID).error
         return attempt, attempt.run

@@ -1,6 +1,6 @@
 """The statements that have caused an alarm, by which several calls are seen to have one race.
 
-Statements are compared without their literals. A cause never decides a verdict.
+Statements are compared without their literals. Each cause is confirmed once, and is one finding.
 """
 
 from collections.abc import Iterator

@@ -11,7 +11,7 @@ from planc_runtime.plan.statements.overlaps import KnownHarm
 from planc_runtime.races.judge.accounting import Account, Gap, calls_without_a_run
 from planc_runtime.races.judge.alarms import Advisory, Alarm, distinct_alarms, findings_among
 from planc_runtime.races.judge.stack_judge import StackJudge
-from planc_runtime.races.judge.stack_results import Tally, summed
+from planc_runtime.races.judge.stack_results import ListedTrial, Tally, summed
 from planc_runtime.races.record.answers import is_refusal
 from planc_runtime.races.record.calls import StudiedCall
 from planc_runtime.races.record.entries import BlockFacts, Omissions, StackHeading, Standing
@@ -147,9 +147,12 @@ class Conclusion:
     @property
     def left_out(self) -> int:
         """How much of the search remains. Each limit that was not tried counts as a trial."""
-        trials = self.tally.trials_with(Ending.LEFT_OUT)
-        wanted = sum(each.rank.round is not Round.MORE_RESTARTS for each in trials)
-        return wanted + self.omissions.untried_limits
+        return len(self._wanted_trials) + self.omissions.untried_limits
+
+    @property
+    def _wanted_trials(self) -> list[ListedTrial]:
+        left_out = (each for each in self.tally.listed if each.ending is Ending.LEFT_OUT)
+        return [each for each in left_out if each.trial.rank.round is not Round.MORE_RESTARTS]
 
     @cached_property
     def untested(self) -> list[Gap]:
@@ -176,12 +179,19 @@ class Conclusion:
         shown = [each.known for each in self.findings]
         return [] if self.block.selection else [e for e in self.block.known if e not in shown]
 
-    @property
-    def is_exhaustive(self) -> bool:
-        """Whether a known harm that has not shown is fixed."""
+    def is_fixed(self, absent: KnownHarm) -> bool:
+        """Return whether each trial that could show a known harm has run."""
         has_aimed = self.tally.done[Method.HOLD] or self.tally.done[Method.LOCKED_ROWS]
         is_open = self.untested or self.undecided or self.unconfirmed or self.doubts
-        return bool(has_aimed) and not (is_open or self.left_out or self.void)
+        calls = {each.call.name for listed in self.tally.listed for each in listed.subject.entries}
+        left_out = (each.subject for each in self._wanted_trials)
+        may_show = any(
+            absent.call not in calls or any(e.call.name == absent.call for e in subject.entries)
+            for subject in left_out
+        )
+        return bool(has_aimed) and not (
+            is_open or may_show or self.omissions.untried_limits or self.void
+        )
 
     @property
     def result(self) -> Result:

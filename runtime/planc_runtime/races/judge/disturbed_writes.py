@@ -24,7 +24,7 @@ from planc_runtime.races.judge.views import Views
 from planc_runtime.races.record.answers import is_broken, is_page
 from planc_runtime.races.record.attempts import Miss
 from planc_runtime.races.record.calls import Start, StudiedCall, Write
-from planc_runtime.races.record.changes import Aspect, is_amount
+from planc_runtime.races.record.changes import Aspect, is_amount, tables_at
 from planc_runtime.races.record.facts import References
 from planc_runtime.races.record.needs import (
     AtRest,
@@ -108,9 +108,11 @@ class DisturbedWrite:
     def _outcome(self, run: Run) -> RunOutcome:
         """A service that starts again may send requests of its own to other routes."""
         outcome, routes = self._known.outcome(run), self._whole.sent
-        return replace(
-            outcome, sent=Counter({e: n for e, n in outcome.sent.items() if e in routes})
-        )
+        sent = Counter({route: count for route, count in outcome.sent.items() if route in routes})
+        # A request to another route of the same mock may be the refund of the first attempt.
+        may_be_undone = tables_at(outcome.sent - sent)
+        keyed = frozenset(each for each in run.with_several_keys if each.table not in may_be_undone)
+        return replace(outcome, sent=sent, with_several_keys=keyed)
 
     def _difference(self, run: Run) -> Difference | None:
         outcome = self._outcome(run)

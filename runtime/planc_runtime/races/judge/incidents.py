@@ -5,11 +5,11 @@ from contextlib import suppress
 from dataclasses import replace
 
 from planc_runtime.races.judge.alarms import Advisory, Alarm, unless_missed
-from planc_runtime.races.judge.case import LONGEST_REPAIR, OUTAGE, Case
+from planc_runtime.races.judge.case import LONGEST_REPAIR, OUTAGE, USUAL_DELAY, Case
 from planc_runtime.races.judge.disturbed_writes import DisturbedWrite
 from planc_runtime.races.judge.lost_jobs import undone
 from planc_runtime.races.judge.oracle import Difference, RunOutcome
-from planc_runtime.races.judge.stale_reads import lag_after_incident
+from planc_runtime.races.judge.stale_reads import as_stale_read, lag_after_incident
 from planc_runtime.races.record.answers import is_broken
 from planc_runtime.races.record.attempts import Attempt, FilledCache, Miss
 from planc_runtime.races.record.calls import StudiedCall, tables_of
@@ -82,6 +82,8 @@ class WriteUnderIncident(DisturbedWrite):
         self._attempt, run = yield from self._case.perform(Perform(trial, stall, with_others))
         if self._attempt.miss:
             return (yield from self._judge_undisturbed(trial, run, self._attempt.miss))
+        if trial.has_whole_session:
+            return (yield from self._judge_recovery(self._alarm(trial, run)))
         if trial.is_of_worker:
             # A job that has been queued twice looks right once the first of them is done.
             run = yield from AtRest(run)
@@ -98,13 +100,9 @@ class WriteUnderIncident(DisturbedWrite):
         return self._with_excuse(alarm, alarms)
 
     def _judge_and_recover(self, alarm: Alarm) -> Judging[list[Alarm]]:
-        run, incident, cache = alarm.run, alarm.trial.incident, self._attempt.scene.cache
-        assert incident is not None
+        run, cache = alarm.run, self._attempt.scene.cache
         alarms = yield from self._judge(alarm)
-        recoveries = set(map(NoRecovery, incident.machines))
-        if recoveries & self._precedents:
-            # That is reported already, and waiting for it again would cost a minute per write.
-            yield from Restart()
+        yield from self._spare_known_failure(alarm.trial)
         if cache and self._is_acknowledged(run) and not any(each.fails for each in alarms):
             alarms += yield from self._judge_cache(alarm, cache)
         remainder = next((e for e in alarms if e.kind is Advisory.REMAINDER), None)
@@ -126,12 +124,27 @@ class WriteUnderIncident(DisturbedWrite):
                 alarms += alarm.of_violations((yield from Violations(run)))
             # They come last, because no restore undoes what they do to the cache of a read.
             failure = yield from self._await_other_writes(alarm)
-        if failure:
-            if self._case.is_confirmation:
-                self._precedents |= recoveries
+        return alarms + (yield from self._after(failure))
+
+    def _judge_recovery(self, alarm: Alarm) -> Judging[list[Alarm]]:
+        """No serial run is like the many calls of a whole session, so its tables say nothing."""
+        yield from self._spare_known_failure(alarm.trial)
+        failure = yield from self._await_recovery(alarm)
+        return (yield from self._after(failure or (yield from self._await_other_writes(alarm))))
+
+    def _spare_known_failure(self, trial: Trial) -> Judging[None]:
+        """Waiting again for a recovery that is reported already would cost a minute per write."""
+        if _without_recovery(trial) & self._precedents:
             yield from Restart()
-            alarms.append(failure)
-        return alarms
+
+    def _after(self, failure: Alarm | None) -> Judging[list[Alarm]]:
+        """Give the next trial a healthy stack, if this one has not recovered."""
+        if failure is None:
+            return []
+        if self._case.is_confirmation:
+            self._precedents |= _without_recovery(failure.trial)
+        yield from Restart()
+        return [failure]
 
     def _without_expiring(self, view: View) -> View:
         """The lag of these reads is reported already."""
@@ -164,7 +177,10 @@ class WriteUnderIncident(DisturbedWrite):
         return self._entry.acknowledgement.matches(run.replies[0])
 
     def _is_of_job(self, run: Run, difference: Difference) -> bool:
-        is_late = self._entry.late.tables.issuperset(tables_at(difference.places))
+        """A prompt job may call a mock before the response, from an address that it shares."""
+        may_send = self._attempt.scene.has_uncalled_nodes
+        others = (each for each in difference.places if each.table not in self._entry.late.tables)
+        is_late = all(may_send and each.aspect is Aspect.SENT for each in others)
         return is_late and self._is_acknowledged(run)
 
     def _difference(self, run: Run) -> Difference | None:
@@ -206,6 +222,8 @@ class WriteUnderIncident(DisturbedWrite):
             may_come |= yield from WereNamed(run.change.tables, began)
         if may_come and self._undone_job(run):
             seconds = OUTAGE if job in self._precedents else LONGEST_REPAIR
+            missing = replace(alarm, kind=Harm.PARTIAL_WRITE, places=self._undone_job(run))
+            self._case.results.suspect(missing)
             run = yield from self._after_job(run, seconds)
             if self._undone_job(run):
                 self._precedents.add(job)
@@ -222,12 +240,11 @@ class WriteUnderIncident(DisturbedWrite):
         return [replace(alarm, kind=self._kind_of(run, difference))]
 
     def _judge_cache(self, alarm: Alarm, cache: FilledCache) -> Judging[list[Alarm]]:
-        if (lag := (yield from lag_after_incident(self._case, alarm.run, cache))) is None:
+        if (lag := (yield from lag_after_incident(self._case, alarm, cache))) is None:
             return []
         if lag.has_ended:
             return [replace(alarm, kind=Advisory.REPAIRED, discrepancy=lag.discrepancy)]
-        read = lag.discrepancy.read
-        return [replace(alarm, kind=Harm.STALE_READ, culprit=read, discrepancy=lag.discrepancy)]
+        return [as_stale_read(alarm, lag.discrepancy)]
 
     def _view_of_job(self, remainder: Alarm) -> Judging[View]:
         difference = self._difference(remainder.run)
@@ -269,8 +286,8 @@ class WriteUnderIncident(DisturbedWrite):
     def _await_recovery(self, alarm: Alarm) -> Judging[Alarm | None]:
         """Repeat the write until it and its job work, or return what keeps failing. Raises Void."""
         known, scene, is_other = self._known, self._attempt.scene, self._other is not None
-        reads = scene.sound_reads if alarm.trial.is_thorough and not is_other else ()
-        deadline = known.now + RECOVERY_TIME + 3 * scene.longest_start
+        reads, began = () if is_other else scene.sound_reads, known.now
+        deadline = began + RECOVERY_TIME + 3 * scene.longest_start
         successes, pause = 0, _POLL / 4
         while successes < (1 if is_other else _SUCCESSES):
             yield from StartExited(scene.running)
@@ -283,16 +300,20 @@ class WriteUnderIncident(DisturbedWrite):
             places = self._undone_job(run)
             broken = {} if places else (yield from self._failures(run, () if successes else reads))
             successes = 0 if broken or places else successes + 1
-            if not successes and known.now > deadline:
+            if successes:
+                continue
+            failure = replace(alarm, kind=Harm.NO_RECOVERY, culprit=self._entry, broken=broken)
+            if places:
+                failure = replace(
+                    failure, run=run, places=places, references={"whole": self._whole}
+                )
+            if known.now > deadline:
                 if is_refused and self._has_restarted:
                     raise Void
-                failure = replace(alarm, kind=Harm.NO_RECOVERY, culprit=self._entry, broken=broken)
-                if places:
-                    whole = {"whole": self._whole}
-                    return replace(failure, run=run, places=places, references=whole)
                 return failure
-            if not successes:
-                yield from Wait(pause := min(2 * pause, OUTAGE))
+            if known.now > began + USUAL_DELAY:
+                self._case.results.suspect(failure)
+            yield from Wait(pause := min(2 * pause, OUTAGE))
         return None
 
     def _failures(self, run: Run, reads: Sequence[StudiedCall]) -> Judging[View]:
@@ -307,6 +328,11 @@ class WriteUnderIncident(DisturbedWrite):
 
 def _whole_recovery(trial: Trial) -> WholeRecovery:
     return WholeRecovery(trial.rank.turn, trial.is_thorough, trial.is_of_worker)
+
+
+def _without_recovery(trial: Trial) -> set[NoRecovery]:
+    assert trial.incident is not None
+    return set(map(NoRecovery, trial.incident.machines))
 
 
 def _has_kind(trial: Trial, kind: Incident) -> bool:

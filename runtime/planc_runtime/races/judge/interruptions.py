@@ -15,7 +15,7 @@ from planc_runtime.races.record.needs import (
     StartExited,
     Wait,
 )
-from planc_runtime.races.record.points import gaps_between_commits, points_of
+from planc_runtime.races.record.points import Tier, gaps_between_commits, points_of
 from planc_runtime.races.record.trials import Method, Needless, Round, Trial, Void
 
 _RECONNECTION_PAUSES = (0.0, 0.02, 0.1, 0.4, 1.0, 1.5)
@@ -43,7 +43,7 @@ class InterruptedWrite(DisturbedWrite):
             return False
         if trial.method is Method.CRASH:
             return bool(gaps_between_commits(list(points_of(self._entry.trace))))
-        return trial.rank.round is not Round.FURTHER
+        return trial.rank[:2] == (Round.SECOND, Tier.AFTER_READ)  # It commits a record.
 
     def _interrupt(self, trial: Trial) -> Judging[list[Alarm]]:
         if self._has_restarted and not (yield from NewReferences()):

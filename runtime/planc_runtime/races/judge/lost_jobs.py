@@ -39,7 +39,7 @@ def undone(
         is_absent = is_missing(place, trial.facts, whole.facts)
         return is_absent or place.aspect is Aspect.CELL or place in early
 
-    return [each for each in places if each.table in write.late.tables and is_undone(each)]
+    return list(filter(is_undone, places))
 
 
 def abandoned(writes: Sequence[StudiedCall], trial: Change, serial: Sequence[Change]) -> set[Place]:

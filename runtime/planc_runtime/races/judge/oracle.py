@@ -35,6 +35,8 @@ class RunOutcome:
     sent: Counter[Place] = field(default_factory=Counter)
     renewed: frozenset[Place] = frozenset()
     """The cells that have got another time."""
+    with_several_keys: frozenset[Place] = frozenset()
+    """The routes at which a mock cannot have recognised a repetition, despite idempotency keys."""
 
     def is_like(self, other: RunOutcome) -> bool:
         return (self.all_facts, self.sent) == (other.all_facts, other.sent)
@@ -264,6 +266,11 @@ def judge_retry(trial: RunOutcome, once: RunOutcome, twice: RunOutcome) -> Diffe
 
 
 def _undecided(places: Sequence[Place], trial: RunOutcome, whole: RunOutcome) -> Difference:
+    twice = trial.with_several_keys.intersection(trial.sent - whole.sent)
+    # A retry that has made a second record has a right to a second key.
+    rows = (each for each in whole.facts if each.aspect is Aspect.ADDED)
+    if twice and not any(exceeds(each, trial.facts, whole.facts) for each in rows):
+        return Difference(Harm.DOUBLE_EFFECT, sorted(twice))
     if trial.sent - whole.sent and not whole.sent - trial.sent:
         return Difference(Harm.REPEATED_EFFECT, sorted(trial.sent - whole.sent))
     is_spare = trial.sent == whole.sent and _has_spare_rows(trial, whole)

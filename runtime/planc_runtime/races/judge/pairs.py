@@ -2,6 +2,7 @@
 
 from planc_runtime.races.judge.alarms import Alarm, unless_missed
 from planc_runtime.races.judge.case import Case, Repairs
+from planc_runtime.races.judge.ignored_keys import ignored_key
 from planc_runtime.races.judge.oracle import differing
 from planc_runtime.races.judge.pending_jobs import ignores_repetition
 from planc_runtime.races.judge.serial_comparison import SerialComparison
@@ -20,7 +21,7 @@ def judge_pair(case: Case, trial: Trial) -> Judging[list[Alarm]]:
     has_loss = any(each.kind is Harm.LOST_UPDATE for each in alarms)
     if has_loss and (yield from _is_ignored_repetition(case, trial, run)):
         alarms = [each for each in alarms if each.kind is not Harm.LOST_UPDATE]
-    return unless_missed(alarms, attempt.miss)
+    return unless_missed(alarms + ignored_key(case, trial), attempt.miss)
 
 
 def _alarms(case: Case, trial: Trial, attempt: Attempt, run: Run) -> Judging[list[Alarm]]:

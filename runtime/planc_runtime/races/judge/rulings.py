@@ -8,12 +8,14 @@ from typing import NamedTuple
 from planc_runtime.races.judge.alarms import Advisory, Alarm, Excuse, is_new_among
 from planc_runtime.races.judge.cache_fills import judge_cache_fill
 from planc_runtime.races.judge.case import Case
+from planc_runtime.races.judge.causes import cause_of
 from planc_runtime.races.judge.incidents import judge_incident
 from planc_runtime.races.judge.interruptions import InterruptedWrite
 from planc_runtime.races.judge.overtaking import judge_job_and_call, judge_saving_read
 from planc_runtime.races.judge.pairs import judge_pair
 from planc_runtime.races.judge.slow_commits import SlowlyCommittedWrite
-from planc_runtime.races.judge.stack_results import ListedTrial
+from planc_runtime.races.judge.stack_results import ListedTrial, StackResults
+from planc_runtime.races.record.entries import ConfirmedCause
 from planc_runtime.races.record.needs import Confirm, FurtherTimers, Judging, SwitchToFreshRecords
 from planc_runtime.races.record.runs import Violation
 from planc_runtime.races.record.trials import (
@@ -74,6 +76,12 @@ def _ruling(case: Case, trial: Trial) -> Judging[Ruling]:
     tally.done[trial.method] += 1
     if trial.method.is_overlap and len(set(case.subject.entries)) == 1:
         tally.overlapped.add(case.subject.entries[0].position)
+    confirmed = [each for each in alarms if _has_confirmed_cause(each, results)]
+    alarms = [each for each in alarms if not _has_confirmed_cause(each, results)]
+    for alarm in confirmed:
+        results.report(alarm)
+    for alarm in (each for each in alarms if each.fails):
+        results.suspect(alarm)
     # Periodic writes would use up the repetitions, and the confirmation may show those of
     # another timer.
     if (yield from _has_met_timer(alarms)):
@@ -82,6 +90,7 @@ def _ruling(case: Case, trial: Trial) -> Judging[Ruling]:
         alarms = yield from _confirmed(replace(case, is_confirmation=True), failures)
         if (yield from _has_met_timer(alarms)):
             return Ruling(Ending.REPEATED, alarms)
+        results.waits.precedents.update(filter(None, map(_precedent_of, alarms)))
     for alarm in alarms:
         results.report(alarm)
     if found := [*known, *alarms, *(alarm for _, alarm in results.reported[reported:])]:
@@ -105,6 +114,18 @@ def _attempt(case: Case, trial: Trial) -> Judging[list[Alarm]]:
         else:
             alarms.append(replace(rest, is_forbidden=rest.is_forbidden_by(results.rules)))
     return alarms
+
+
+def _has_confirmed_cause(alarm: Alarm, results: StackResults) -> bool:
+    """Return whether the same harm has recurred with the same call, or with the same statements."""
+    alike = (each for each in results.alarms if each.fails and each.kind is alarm.kind)
+    is_shared = _precedent_of(alarm) in results.waits.precedents
+    return alarm.fails and (is_shared or any(map(alarm.has_cause_of, alike)))
+
+
+def _precedent_of(alarm: Alarm) -> ConfirmedCause | None:
+    cause = cause_of(alarm)
+    return ConfirmedCause(alarm.symptom, cause) if cause else None
 
 
 def _has_met_timer(alarms: Sequence[Alarm]) -> Judging[bool]:

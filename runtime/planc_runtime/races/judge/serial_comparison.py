@@ -67,7 +67,9 @@ class SerialComparison:
         found = yield from self._alarms(alarm, were_apart=were_apart)
         of_reads = [each for each in found if each.kind in _OF_READS]
         has_harm = any(each.fails and each.kind not in _OF_READS for each in found)
-        if not (has_harm and (writes := self._with_requests_of(alarm.run))):
+        # A call that was refused and has stored nothing fits into any order.
+        is_open = has_harm or all(self.outcome(alarm.run).acknowledged)
+        if not (is_open and (writes := self._with_requests_of(alarm.run))):
             return found
         other = yield from self._for_requests(alarm.run, writes)
         references = dict(zip(alarm.references, other.references[-1][2:], strict=True))
@@ -75,7 +77,8 @@ class SerialComparison:
         # A cache now has the answers of the last serial run, so a stale answer means nothing.
         again = yield from other._alarms(alarm, were_apart=were_apart)
         again = [each for each in again if each.kind is not Harm.STALE_READ]
-        return (of_reads + again) or [replace(alarm, kind=Excuse.OTHER_REQUESTS)]
+        excuse = [replace(alarm, kind=Excuse.OTHER_REQUESTS)] if has_harm else []
+        return (of_reads + again) or excuse
 
     def _with_requests_of(self, run: Run) -> tuple[Write, Write] | None:
         """Return calls that repeat the requests of an overlap, if a serial order sent others.

@@ -40,8 +40,6 @@ class Tally:
     """The same for the trials that a write needs, and in which planc could not stop it."""
     single_workers: set[str] = field(default_factory=set)
     """The clusters that have answered nothing while one request was held."""
-    behind_mutex: list[str] = field(default_factory=list)
-    """See `Explored.behind_mutex`."""
     broken_in_series: set[tuple[StudiedCall, Order]] = field(default_factory=set)
     """The reads for which no trial is blamed, each with a serial order after which it fails."""
     unconfirmed: list[Alarm] = field(default_factory=list)
@@ -73,6 +71,8 @@ class StackResults:
         self.waits = Waits()
         self.reported: list[tuple[tuple[int, ...], Alarm]] = []
         """The alarms in the order of their reports, each with the place of its batch."""
+        self.suspicions: list[Alarm] = []
+        """The harms as they were seen before a long wait or a confirmation. They are no result."""
         self._batch: tuple[int, ...] = ()
 
     def begin_batch(self, batch: BatchBegun) -> None:
@@ -86,6 +86,11 @@ class StackResults:
     def report(self, alarm: Alarm) -> None:
         if is_new_among(alarm, self.alarms):
             self.reported.append((self._batch, alarm))
+
+    def suspect(self, alarm: Alarm) -> None:
+        is_seen = any(map(alarm.has_cause_of, self.suspicions))
+        if not is_seen and is_new_among(alarm, self.alarms) and alarm.without_allowed(self.rules):
+            self.suspicions.append(alarm)
 
     def list_trial(self, listed: ListedTrial) -> None:
         subject, trial, ending, _ = listed

@@ -5,9 +5,11 @@ value. Unless the entry is certain to end in time, the judge therefore waits.
 """
 
 from collections.abc import Callable
+from dataclasses import replace
 from typing import NamedTuple
 
-from planc_runtime.races.judge.case import LONGEST_REPAIR, Case
+from planc_runtime.races.judge.alarms import Alarm
+from planc_runtime.races.judge.case import LONGEST_REPAIR, USUAL_DELAY, Case
 from planc_runtime.races.judge.discrepancies import Discrepancy, discrepancies
 from planc_runtime.races.judge.views import Views
 from planc_runtime.races.record.attempts import FilledCache
@@ -15,10 +17,9 @@ from planc_runtime.races.record.calls import StudiedCall
 from planc_runtime.races.record.entries import StaleRead
 from planc_runtime.races.record.needs import CacheUses, Judging, Wait
 from planc_runtime.races.record.runs import Run
+from planc_vocabulary.overlaps import Harm
 
 _POLL_AFTER_OVERLAP, _POLL_AFTER_INCIDENT = 1.0, 0.5
-_BRIEF = 5.0
-"""The seconds for which a read may lag after an incident without a word."""
 
 
 class Lag(NamedTuple):
@@ -41,9 +42,13 @@ def await_expiry(
             yield from Wait(_POLL_AFTER_OVERLAP, is_for_repair=True)
 
 
-def lag_after_incident(case: Case, run: Run, cache: FilledCache) -> Judging[Lag | None]:
+def as_stale_read(alarm: Alarm, found: Discrepancy) -> Alarm:
+    return replace(alarm, kind=Harm.STALE_READ, culprit=found.read, discrepancy=found)
+
+
+def lag_after_incident(case: Case, alarm: Alarm, cache: FilledCache) -> Judging[Lag | None]:
     """Wait until the reads show the write, unless Redis ends the old answer in time."""
-    known, waits = case.known, case.results.waits
+    known, waits, run = case.known, case.results.waits, alarm.run
     began, last = known.now, None
     old = {(each.read, each.path): each.now for each in discrepancies(cache.before, cache.usual)}
     while True:
@@ -57,7 +62,7 @@ def lag_after_incident(case: Case, run: Run, cache: FilledCache) -> Judging[Lag 
         if not stale:
             break
         last = stale[0]
-        if (waited := known.now - began) > _BRIEF:
+        if (waited := known.now - began) > USUAL_DELAY:
             precedent, left = StaleRead(last.read.position), LONGEST_REPAIR - waited
             expires = yield from _expires_within(run, last.read, left)
             if expires and all(each.read is last.read for each in stale):
@@ -65,8 +70,9 @@ def lag_after_incident(case: Case, run: Run, cache: FilledCache) -> Judging[Lag 
             if precedent in waits.precedents or left < 0:
                 waits.precedents.add(precedent)
                 return Lag((yield from with_lifetime(run, last)), has_ended=False)
+            case.results.suspect(as_stale_read(alarm, last))
         yield from Wait(_POLL_AFTER_INCIDENT, is_for_repair=True)
-    if last is None or known.now < began + _BRIEF:
+    if last is None or known.now < began + USUAL_DELAY:
         return None
     waits.expiring.add(last.read)
     return Lag(last, has_ended=True)

@@ -28,7 +28,6 @@ class CallOutline:
     """Whether it is meant as a write even if it changes no table, which a SELECT is not."""
     is_flow: bool = False
     has_idempotency_key: bool = False
-    """Only a name shows this, so it leads to a note and to no verdict."""
     route: tuple[str, str] | None = None
     """The method and the declared path, if it is one HTTP request."""
     request: int = 0

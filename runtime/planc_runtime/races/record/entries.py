@@ -39,7 +39,12 @@ class WholeRecovery(NamedTuple):
     is_of_worker: bool
 
 
-Precedent = NoRecovery | LostJob | StaleRead | WholeRecovery
+class ConfirmedCause(NamedTuple):
+    harm: str
+    statements: frozenset[tuple[str, ...]]
+
+
+Precedent = NoRecovery | LostJob | StaleRead | WholeRecovery | ConfirmedCause
 """The result of a wait or a check that is too slow to be repeated in each trial."""
 
 
@@ -110,6 +115,8 @@ class Omissions:
     """The other writes that may have a limit at which they were not tried, each with the reason."""
     untried_limits: int = 0
     """The number of writes whose limit was not sought in time."""
+    higher_limits: int = 0
+    """The number of writes for which only a hunt seeks a limit above ten."""
     throttled_trials: int = 0
     """The number of trials whose serial runs have met a rate limit."""
     apart: list[str] = field(default_factory=list)

@@ -72,8 +72,8 @@ class ExpectedCommits:
 
     @property
     def limit(self) -> float:
-        """The seconds after which a run ends without it."""
-        return max(LATE_WAIT, 2 * self.seconds, self.declared)
+        """The seconds after which a run ends without it. A confirmation also awaits `declared`."""
+        return max(LATE_WAIT, 2 * self.seconds)
 
 
 def new_values(change: Change, table: str, column: str) -> set[object]:

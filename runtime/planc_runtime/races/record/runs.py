@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc_runtime.history.operation_kinds import STOPPED_AT
@@ -34,6 +34,8 @@ class Run:
     statements: Sequence[SqlStatement]
     began: float
     answered: float
+    with_several_keys: frozenset[Place] = field(default=frozenset(), kw_only=True)
+    """The routes of mocks whose requests have had different idempotency keys."""
 
     @property
     def trace(self) -> list[SqlStatement]:

@@ -30,18 +30,23 @@ class Round(IntEnum):
     FIRST = auto()
     """The best trial of each pair."""
     SECOND = auto()
-    """Its next best trials, and the lost answers to commits."""
+    """Its other holds between a read and a change, and the lost answers."""
     FURTHER = auto()
-    """The only round of which a block without `for` may leave trials out."""
+    """The variations of these."""
     LIMITS = auto()
     """It is late, because its many calls may set off a rate limit."""
     INCIDENTS = auto()
     CRASHES = auto()
     """It is later still, because a crash may end a login."""
     RESTARTS = auto()
-    """The slow incidents, for one write."""
+    """The slow incidents, for one write and for the whole session."""
     MORE_RESTARTS = auto()
-    """The same for the other writes, if a block has time to spare."""
+    """The variations of incidents, such as the slow ones for the other writes."""
+
+    @property
+    def is_variation(self) -> bool:
+        """Whether an earlier round tries the same mechanism, so that it is left to a hunt."""
+        return self in (Round.FURTHER, Round.MORE_RESTARTS)
 
 
 class Rank(NamedTuple):
@@ -50,10 +55,6 @@ class Rank(NamedTuple):
     round: Round
     tier: Tier = Tier.AFTER_READ
     turn: int = 0
-
-
-Priority = tuple[Round, bool, Rank]
-"""The same, but the further trials of a subject that has failed come after the others."""
 
 
 class BlockIncident(NamedTuple):
@@ -96,6 +97,13 @@ class Trial(NamedTuple):
     """The table whose rows planc locks until both calls wait for them."""
     request: Place | None = None
     """The route of a mock at whose first request the service crashes."""
+    has_whole_session: bool = False
+    """Whether all calls of the block are sent during the incident, so that only recovery counts."""
+
+
+def as_variation(trial: Trial) -> Trial:
+    when = Round.FURTHER if trial.incident is None else Round.MORE_RESTARTS
+    return trial._replace(rank=trial.rank._replace(round=when))
 
 
 class SubjectKind(Enum):

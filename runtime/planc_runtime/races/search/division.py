@@ -16,7 +16,7 @@ from typing import NamedTuple, Protocol
 from planc_runtime.engine.stopwatch import spending
 from planc_runtime.races.judge.alarms import Alarm
 from planc_runtime.races.record.entries import Precedent
-from planc_runtime.races.record.trials import Priority, Round
+from planc_runtime.races.record.trials import Round
 from planc_runtime.results.progress_messages import Phase
 
 
@@ -31,8 +31,6 @@ class Batch(NamedTuple):
     group: int
     rounds: tuple[Round, ...]
     """Those of its trials. The pairs at a limit have their own first round."""
-    most: int | None = None
-    """How many trials of the round `FURTHER` it has."""
     turn: int | None = None
     """Selects a single trial, which is so slow that any stack may take it."""
 
@@ -48,8 +46,6 @@ class Batch(NamedTuple):
 
 class BatchResult(NamedTuple):
     alarms: Sequence[Alarm]
-    further: Sequence[Priority]
-    """The group's trials that remain in the round `FURTHER`."""
     precedents: frozenset[Precedent] = frozenset()
     """Those that were new to it."""
 
@@ -77,16 +73,11 @@ class Schedule(Protocol):
     def new_batches(self, results: Results) -> Iterable[Batch]:
         """Return those that the results so far decide, and that it has not returned before."""
 
-    def open_rounds(self, results: Results) -> Mapping[int, Round]:
-        """Return the groups that may get another batch, each with the round of that batch."""
-
 
 class Division:
-    """Further stacks may begin before the first one has joined."""
-
     def __init__(self, first: Stack, on_change: Callable[[], None]) -> None:
         self._first, self._on_change = first, on_change
-        self._stacks: list[Stack] = []
+        self._stacks = [first]
         self._joined = asyncio.Event()
         self._queue: list[Batch] = []
         self._running: dict[Stack, asyncio.Task[None]] = {}
@@ -144,13 +135,11 @@ class Division:
             await asyncio.gather(*running.values(), return_exceptions=True)
 
     def _give_out_work(self, schedule: Schedule) -> None:
-        results = self.results
-        self._queue = sorted([*self._queue, *schedule.new_batches(results)])
-        open_rounds = schedule.open_rounds(results)
+        self._queue = sorted([*self._queue, *schedule.new_batches(self.results)])
         for stack in self._free_stacks():
-            if batch := self._next_for(stack, open_rounds):
+            if batch := self._next_for(stack):
                 self._begin(stack, batch)
-        if self._first in self._stacks and schedule.is_complete and not self._queue:
+        if schedule.is_complete and not self._queue:
             was_ending, self.is_ending = self.is_ending, True
             if not was_ending:
                 self._on_change()
@@ -164,13 +153,12 @@ class Division:
     def _free_stacks(self) -> list[Stack]:
         return [each for each in self._stacks if each not in self._running]
 
-    def _next_for(self, stack: Stack, open_rounds: Mapping[int, Round]) -> Batch | None:
+    def _next_for(self, stack: Stack) -> Batch | None:
         is_first = stack is self._first
         if self.is_ending and not is_first:
             return None
-        own = (open_rounds[each] for each in self.groups_of(stack) if each in open_rounds)
-        latest, passed_over = min(own, default=max(Round)), set[int]()
-        for batch in (each for each in self._queue if each.round <= latest):
+        passed_over = set[int]()
+        for batch in self._queue:
             if batch.turn is not None or self._owners.get(batch.group) is stack:
                 return batch
             # Some stack must repeat the overlaps of a lost one, even if all have had incidents.

@@ -1,27 +1,31 @@
 """The fixed set of trials that a block without `for` gets, in batches that stacks can share.
 
-Which trials run depends only on the results of certain earlier batches, and never on time or on the
-stack that has run them. A batch is given out as soon as those results are there.
+It tries each mechanism once, and leaves the variations to a hunt. Which trials run depends only on
+the results of certain earlier batches, and never on time or on the stack that has run them. A batch
+is given out as soon as those results are there.
 """
 
-from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc_runtime.plan.statements.overlaps import KnownHarm
-from planc_runtime.races.judge.alarms import Alarm, distinct_alarms, loses_own_updates
+from planc_runtime.races.judge.alarms import (
+    Alarm,
+    distinct_alarms,
+    findings_among,
+    loses_own_updates,
+)
 from planc_runtime.races.record.changes import parts_of
 from planc_runtime.races.record.entries import BatchBegun, Precedent
-from planc_runtime.races.record.trials import Rank, Round, Trial
+from planc_runtime.races.record.trials import Rank, Round
 from planc_runtime.races.search.division import Batch, BatchResult, Results
 from planc_runtime.races.search.search import Search
 from planc_runtime.races.search.series import Series
 
-_FURTHER_TRIALS = 24
-"""The size of the round `FURTHER`. Unlike a time, it is the same on every host."""
 _SURE = (Round.FIRST, Round.SECOND)
-_OPTIONAL = (Round.FURTHER, Round.MORE_RESTARTS)
+_VARIATIONS = tuple(each for each in Round if each.is_variation)
 
 
 class PlannedTrials(NamedTuple):
@@ -31,8 +35,8 @@ class PlannedTrials(NamedTuple):
     """Those of each subject."""
     own_pairs: Mapping[int, Sequence[int]]
     """For the position of each write, the subjects in which it overlaps itself."""
-    needless: Mapping[int, Sequence[Trial]]
-    """The trials of each subject that cannot show a bug."""
+    groups_of_calls: Mapping[str, Collection[int]]
+    """For the name of each call, the groups in which it takes part."""
 
 
 @dataclass(eq=False, slots=True)
@@ -56,17 +60,20 @@ class OwnStack:
         return sorted(self.search.runner.session.entries), writes, subjects
 
     async def plan(self) -> PlannedTrials:
-        subjects, needless = self.search.subjects, await self.search.needless_trials()
+        search, groups = self.search, defaultdict[str, set[int]](set)
+        await search.skip_needless_trials()
+        at_limits = ((each,) for each in search.writes)
+        for group, entries in enumerate([*(each.entries for each in search.subjects), *at_limits]):
+            for entry in entries:
+                groups[entry.call.name].add(group)
+        subjects = search.subjects
         return PlannedTrials(
-            [
-                [e.rank for e in each.pending if e not in needless.get(each, ())]
-                for each in subjects
-            ],
+            [[trial.rank for trial in each.pending] for each in subjects],
             {
                 write.position: [at for at, e in enumerate(subjects) if e.entries == (write, write)]
-                for write in self.search.writes
+                for write in search.writes
             },
-            {subjects.index(each): trials for each, trials in needless.items()},
+            groups,
         )
 
     async def run(self, batch: Batch, precedents: frozenset[Precedent]) -> BatchResult:
@@ -74,30 +81,25 @@ class OwnStack:
         search.journal.add(BatchBegun(batch.place, precedents))
         known, write = len(results.reported), batch.group - len(search.subjects)
         if write >= 0 and batch.group not in self._at_limit:
-            self._at_limit[batch.group] = await search.at_limit(search.writes[write])
-        group = self._group(batch.group)
-        await search.try_rounds(group, batch.rounds, most=batch.most, turn=batch.turn)
-        further = [
-            search.priority(subject, trial)
-            for subject in group
-            for trial in subject.pending
-            if trial.rank.round is Round.FURTHER
-        ]
+            entry = search.writes[write]
+            # The limit at which a hunt has found a known harm must be reached again.
+            is_known = any(each.call == entry.call.name for each in search.block.known)
+            self._at_limit[batch.group] = await search.at_limit(entry, is_thorough=is_known)
+        await search.try_rounds(self._group(batch.group), batch.rounds, turn=batch.turn)
         alarms = [alarm for _, alarm in results.reported[known:]]
-        return BatchResult(alarms, further, frozenset(results.waits.precedents - precedents))
+        return BatchResult(alarms, frozenset(results.waits.precedents - precedents))
 
     async def finish(self, groups: Sequence[int]) -> None:
-        subjects = [*self._group(group) for group in groups]
-        self.search.count_left_out(subjects, _OPTIONAL)
+        self.search.count_left_out([*self._group(group) for group in groups], _VARIATIONS)
 
     def _group(self, number: int) -> Sequence[Series]:
         return self._at_limit.get(number, self.search.subjects[number : number + 1])
 
 
 class FixedSet:
-    """A `Schedule`. The further trials are chosen after the sure ones, and again after the limits.
+    """A `Schedule`. The limit of a write is decided as soon as it has overlapped itself.
 
-    The limit of a write is decided as soon as it has had its sure overlaps with itself.
+    A known harm counts as fixed only if no variation shows it either, so those come last if needed.
     """
 
     def __init__(
@@ -107,59 +109,38 @@ class FixedSet:
         earlier_alarms: Sequence[Alarm] = (),
     ) -> None:
         self._known, self._planned, self._earlier_alarms = known, planned, earlier_alarms
-        self._further_trials = _FURTHER_TRIALS
-        self._choices = [Round.FURTHER, Round.LIMITS]
-        """The rounds in which further trials have yet to be chosen."""
-        self._batches: list[Batch] = []
-        self._given_out = 0
-        self._writes_with_limit: set[int] = set()
-        # A subject with only further trials gets an empty batch, whose result offers them.
-        for number, group in enumerate(self._groups_with([*_SURE, Round.FURTHER])):
-            self._batches.append(Batch(Round.FIRST, number, group, _SURE))
-        self._batches += self._single_trials(Round.INCIDENTS)
+        self._overlaps = [
+            Batch(Round.FIRST, number, group, _SURE)
+            for number, group in enumerate(self._groups_with(_SURE))
+        ]
+        self._batches = [*self._overlaps, *self._single_trials(Round.INCIDENTS)]
         for number, group in enumerate(self._groups_with([Round.CRASHES])):
             self._batches.append(Batch(Round.CRASHES, number, group, (Round.CRASHES,)))
         self._batches += self._single_trials(Round.RESTARTS)
-
-    @property
-    def is_complete(self) -> bool:
-        return not self._choices
-
-    @property
-    def has_sure_trials(self) -> bool:
-        return Round.FURTHER in self._choices
+        self._given_out = 0
+        self._writes_with_limit: set[int] = set()
+        self.has_overlaps = True
+        """Whether some of those before the limits have no result yet."""
+        self.is_complete = False
 
     def new_batches(self, results: Results) -> Sequence[Batch]:
-        if self.has_sure_trials:
+        if self.has_overlaps:
             for write, groups in enumerate(self._planned.own_pairs.values()):
-                self._add_limit(write, self._sure_batches_up_to(groups), results)
-            self._add_further_trials(self._batches_before(Round.FURTHER), results)
-        if self._choices == [Round.LIMITS]:
-            # A later alarm may show that an `xfail` line covers the lost update of a write.
-            for write in range(len(self._planned.own_pairs)):
-                self._add_limit(write, self._batches_before(Round.LIMITS), results)
-            self._add_further_trials(self._batches_before(Round.INCIDENTS), results)
+                self._add_limit(write, self._overlaps_up_to(groups), results)
+                # A later alarm may show that an `xfail` line covers the lost update of a write.
+                self._add_limit(write, self._overlaps, results)
+            self.has_overlaps = not results.keys() >= set(self._overlaps)
+        is_decided = not self._known or results.keys() >= set(self._batches)
+        if is_decided and not (self.has_overlaps or self.is_complete):
+            self._batches += self._variations_for_known_harms(results)
+            self.is_complete = True
         new, self._given_out = self._batches[self._given_out :], len(self._batches)
         return new
 
-    def open_rounds(self, results: Results) -> dict[int, Round]:
-        if self.is_complete or not self._further_trials:
-            return {}
-        latest = {batch.group: batch for batch in results if not batch.is_disruptive}
-        return {
-            group: max(self._choices[0], batch.round)
-            for group, batch in latest.items()
-            if results[batch].further
-        }
-
-    def _batches_before(self, later: Round) -> list[Batch]:
-        return sorted(each for each in self._batches if each.round < later)
-
-    def _sure_batches_up_to(self, groups: Sequence[int]) -> list[Batch]:
+    def _overlaps_up_to(self, groups: Sequence[int]) -> list[Batch]:
         """Those of other groups count too, because an alarm is only reported where it is new."""
-        batches = self._batches_before(Round.FURTHER)
-        last = max((each.number for each in batches if each.group in groups), default=-1)
-        return batches[: last + 1]
+        last = max((each.number for each in self._overlaps if each.group in groups), default=-1)
+        return self._overlaps[: last + 1]
 
     def _add_limit(self, write: int, deciding: Sequence[Batch], results: Results) -> None:
         if write in self._writes_with_limit or not results.keys() >= set(deciding):
@@ -170,17 +151,16 @@ class FixedSet:
             group = len(self._planned.ranks) + write
             self._batches.append(Batch(Round.LIMITS, write, group, _SURE))
 
-    def _add_further_trials(self, deciding: Sequence[Batch], results: Results) -> None:
-        if not results.keys() >= set(deciding):
-            return
-        latest = {batch.group: results[batch].further for batch in deciding}
-        offers = sorted((each, group) for group, further in latest.items() for each in further)
-        chosen = Counter(group for _, group in offers[: self._further_trials])
-        self._further_trials -= chosen.total()
-        now, rounds = self._choices.pop(0), (Round.SECOND, Round.FURTHER)
-        after_limits = len(self._planned.own_pairs)
-        for number, (group, most) in enumerate(chosen.items(), start=after_limits):
-            self._batches.append(Batch(now, number, group, rounds, most))
+    def _variations_for_known_harms(self, results: Results) -> Iterator[Batch]:
+        alarms = merged_alarms(self._earlier_alarms, results.values())
+        shown = [line for _, line in findings_among(alarms, self._known)]
+        absent = {each.call for each in self._known if each not in shown}
+        of_calls, subjects = self._planned.groups_of_calls, range(len(self._planned.ranks))
+        # A read takes part in no group, but may be stale or broken after any trial.
+        wanted = {group for call in absent for group in of_calls.get(call, subjects)}
+        limits = {each.group for each in self._batches if each.round is Round.LIMITS}
+        for group in sorted(wanted.intersection([*subjects, *limits])):
+            yield Batch(Round.MORE_RESTARTS, group, group, (Round.SECOND, *_VARIATIONS))
 
     def _single_trials(self, wanted: Round) -> Iterator[Batch]:
         """An incident mostly waits, so each goes to whichever stack is free."""

@@ -5,9 +5,6 @@ first stack, and then runs the batches that it is sent. It answers with the new 
 which the first stack judges again. They count only if it has learned the same about the writes, and
 if the rest of its scenario passes. Otherwise the first stack runs those batches itself, so a
 crashed node or an error in a log is found where the user can see it.
-
-Further stacks leave the long watch for jobs and timers to the first, and begin their trials during
-that watch. If it shows anything that they have missed, they begin the scenario again.
 """
 
 import asyncio
@@ -18,13 +15,13 @@ from typing import NamedTuple
 
 from planc_runtime.engine.stack_pool import StackPool, required_stacks, stacks_to_fill_host
 from planc_runtime.engine.stopwatch import spends
+from planc_runtime.races.explain.finding_text import suspicion_text
 from planc_runtime.races.judge.alarms import Alarm
 from planc_runtime.races.judge.stack_judge import StackJudge
 from planc_runtime.races.record.encoding import Decoder
 from planc_runtime.races.record.entries import Precedent, StackEnded, StackHeading, Standing
-from planc_runtime.races.record.trials import Ending, Priority
 from planc_runtime.races.search.division import Batch, BatchResult, Division, StackLost
-from planc_runtime.races.search.fixed_set import FixedSet, OwnStack, PlannedTrials, merged_alarms
+from planc_runtime.races.search.fixed_set import FixedSet, OwnStack, merged_alarms
 from planc_runtime.races.search.search import Search
 from planc_runtime.races.search.stack_link import StackLink
 from planc_runtime.races.study.job_finder import NeedsCloserLook
@@ -51,11 +48,6 @@ class _StackFacts(NamedTuple):
 class _Greeting(NamedTuple):
     number: int
     knowledge: _StackFacts
-    has_watched_briefly: bool
-
-
-class _Plan(NamedTuple):
-    """Asks for the `PlannedTrials`."""
 
 
 class _Run(NamedTuple):
@@ -68,9 +60,14 @@ class _Finish(NamedTuple):
     """Those whose remaining trials the stack accounts for."""
 
 
+class _Suspicion(NamedTuple):
+    """It precedes the record of its batch, whose trials may wait for minutes."""
+
+    text: str
+
+
 class _BatchRecord(NamedTuple):
     lines: Sequence[str]
-    further: Sequence[Priority]
     precedents: frozenset[Precedent]
 
 
@@ -80,8 +77,7 @@ class FurtherStack:
     link: StackLink
     pool: StackPool
     judge: StackJudge
-    prepared: asyncio.Event
-    """Until the first stack has set it, the trials of this one may yet be discarded."""
+    on_suspicion: Callable[[str], None]
     lines: list[str] = field(default_factory=list)
     _decoder: Decoder = field(default_factory=Decoder)
 
@@ -89,21 +85,19 @@ class FurtherStack:
     def number(self) -> int:
         return self.heading.number
 
-    async def plan(self) -> PlannedTrials:
-        planned: PlannedTrials = await self.link.ask(_Plan())
-        return planned
-
     async def run(self, batch: Batch, precedents: frozenset[Precedent]) -> BatchResult:
         try:
-            record: _BatchRecord = await self.link.ask(_Run(batch, precedents))
+            record: _BatchRecord | _Suspicion = await self.link.ask(_Run(batch, precedents))
+            while isinstance(record, _Suspicion):
+                self.on_suspicion(record.text)
+                record = await self.link.receive()
         except StackLost:
             await self._settle(has_account=False)
             raise
         known = len(self.judge.results.reported)
         self._add(record.lines)
-        if alarms := [alarm for _, alarm in self.judge.results.reported[known:]]:
-            await self.prepared.wait()
-        return BatchResult(alarms, record.further, record.precedents)
+        alarms = [alarm for _, alarm in self.judge.results.reported[known:]]
+        return BatchResult(alarms, record.precedents)
 
     async def finish(self, groups: Sequence[int]) -> None:
         with suppress(StackLost):
@@ -134,19 +128,18 @@ class FirstStack:
         pool: StackPool | None,
         calls: int,
         on_alarms: Callable[[Sequence[Alarm]], None],
+        on_suspicion: Callable[[str], None],
     ) -> None:
         """`calls` is the number of the block's calls, and `on_alarms` gets all alarms so far."""
         self._search, self._pool, self._calls, self._on_alarms = search, pool, calls, on_alarms
+        self._on_suspicion = on_suspicion
         self._further: list[FurtherStack] = []
-        """All that have joined and have not been sent away."""
+        """All that have joined, also before the tables could no longer be restored."""
         self._server: asyncio.Server | None = None
         self._links: list[StackLink] = []
         self._joined: list[FurtherStack] = []
         self._prepared = asyncio.Event()
         self._knowledge: _StackFacts | None = None
-        """Until this stack is prepared, it is that of the first further stack."""
-        self._allows_early_trials = True
-        self._trials: asyncio.Task[PlannedTrials] | None = None
         self._begin_division()
 
     @property
@@ -177,24 +170,12 @@ class FirstStack:
             self._begin_division()
             await self._run()
 
-    def discard_early_trials(self) -> None:
-        """Send away the stacks that have begun before this one, because they know too little."""
-        if self._prepared.is_set():
-            return
-        self._allows_early_trials = False
-        for stack in self._joined:
-            stack.link.writer.close()
-        self._joined, self._further = [], []
-        self._begin_division()
-
     def close(self, *, is_final: bool = True) -> None:
         """Unless it is final, the further stacks are kept for a repetition of the scenario."""
         if self._pool is not None:
             self._pool.want(1)
             if is_final and self._server is not None:
                 self._pool.keep_only(())
-        if self._trials is not None:
-            self._trials.cancel()
         if self._server is not None:
             self._server.close()
         for link in self._links:
@@ -203,9 +184,6 @@ class FirstStack:
         self._prepared.set()
 
     def _begin_division(self) -> None:
-        if self._trials is not None:
-            self._trials.cancel()
-        self._trials, self._knowledge = None, None
         self._set: FixedSet | None = None
         kept = (each.judge for each in self._further if each.heading.standing is not Standing.LOST)
         judges = (self._search.journal.judge, *kept)
@@ -222,7 +200,7 @@ class FirstStack:
     def _note_change(self) -> None:
         alarms, division = self.alarms, self._division
         self._on_alarms(alarms)
-        if self._prepared.is_set() and self._search.stops_after(alarms):
+        if self._search.stops_after(alarms):
             division.stop()
         self._ask_for_stacks()
         if self._pool is not None and division.is_ending:
@@ -235,64 +213,35 @@ class FirstStack:
         if self._set is None:
             # Any call may turn out to be a write.
             incidents = self._calls * len(self._search.block.incidents)
-        # After the sure trials, a new stack would be ready too late for the other overlaps.
-        least = stacks_to_fill_host() if self._set is None or self._set.has_sure_trials else 1
+        # After the overlaps, a new stack would be ready too late for the limits.
+        least = stacks_to_fill_host() if self._set is None or self._set.has_overlaps else 1
         self._pool.want(max(least, incidents // _INCIDENTS_PER_STACK))
 
     async def _run(self) -> None:
-        search = self._search
+        search, division = self._search, self._division
         await search.prepare()
-        if self._knowledge != (knowledge := _StackFacts.of(self._own)):
-            self.discard_early_trials()
-        self._knowledge = knowledge
+        self._knowledge = _StackFacts.of(self._own)
         self._prepared.set()
-        division = self._division
+        self._set = FixedSet(search.block.known, await self._own.plan(), self._earlier_alarms)
         await self._await_required_stacks()
-        division.add(self._own)
-        planned = await (self._trials or self._divide(self._own))
-        for group, trials in planned.needless.items():
-            search.skip(search.subjects[group], trials, Ending.NOT_NEEDED)
+        await division.run(self._set)
         untouched = division.without_stack(range(len(search.subjects)))
         await self._own.finish([*division.groups_of(self._own), *untouched])
-
-    async def _divide(self, planner: OwnStack | FurtherStack) -> PlannedTrials:
-        try:
-            planned = await planner.plan()
-        except StackLost:
-            await self._prepared.wait()
-            planned = await self._own.plan()
-        self._set = FixedSet(self._search.block.known, planned, self._earlier_alarms)
-        await self._division.run(self._set)
-        return planned
 
     async def _greet(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._links.append(link := StackLink(reader, writer))
         with suppress(StackLost):
             greeting: _Greeting = await link.receive()
-            if self._pool is None:
-                raise StackLost
-            heading = StackHeading(greeting.number, Standing.UNFINISHED)
-            judge = StackJudge(self._search.block.rules)
-            stack = FurtherStack(heading, link, self._pool, judge, self._prepared)
-            is_early = greeting.has_watched_briefly and not self._prepared.is_set()
-            if is_early and self._allows_early_trials and self._trials is None:
-                self._knowledge = greeting.knowledge
-                self._trials = asyncio.create_task(self._divide(stack))
-            if greeting.knowledge != self._knowledge:
-                await self._prepared.wait()
-            if self._pool is not None and self._agrees_with(greeting):
+            await self._prepared.wait()
+            if self._pool is not None and greeting.knowledge == self._knowledge:
+                heading = StackHeading(greeting.number, Standing.UNFINISHED)
+                judge = StackJudge(self._search.block.rules)
+                stack = FurtherStack(heading, link, self._pool, judge, self._on_suspicion)
                 self._joined.append(stack)
                 self._further.append(stack)
                 self._division.add(stack)
                 return
         writer.close()
-
-    def _agrees_with(self, greeting: _Greeting) -> bool:
-        """After a whole watch, it is no mistake if a quick job has overtaken its response."""
-        own, other = self._knowledge, greeting.knowledge
-        if own is None or greeting.has_watched_briefly:
-            return own == other
-        return own.outline == other.outline
 
     @spends(Phase.STACKS)
     async def _await_required_stacks(self) -> None:
@@ -309,30 +258,30 @@ async def serve(
     pool: StackPool,
     number: int,
     *,
-    has_watched_briefly: bool,
+    may_begin_again: bool,
 ) -> None:
     """Run batches for the first stack, after the run in order. Raises NeedsCloserLook."""
     own, journal = OwnStack(search), search.journal
 
     async def run(order: _Run) -> _BatchRecord:
-        _, further, precedents = await own.run(*order)
-        return _BatchRecord(journal.take_lines(), further, precedents)
+        precedents = (await own.run(*order)).precedents
+        return _BatchRecord(journal.take_lines(), precedents)
 
     try:
         await search.prepare()
         link = await _connect(pool)
+        search.gatherer.on_suspicion = lambda alarm: link.post(_Suspicion(suspicion_text(alarm)))
         with closing(link.writer):
-            order = await link.ask(_Greeting(number, _StackFacts.of(own), has_watched_briefly))
+            order = await link.ask(_Greeting(number, _StackFacts.of(own)))
             while not isinstance(order, _Finish):
-                work = own.plan() if isinstance(order, _Plan) else run(order)
-                order = await link.answer_with(work)
+                order = await link.answer_with(run(order))
             await own.finish(order.groups)
             journal.add(account())
             await link.send(journal.take_lines())
     except RestoreFailed:
         return
     except StackLost:
-        if has_watched_briefly and pool.keeps(number):
+        if may_begin_again and pool.keeps(number):
             raise NeedsCloserLook from None
 
 

@@ -6,8 +6,9 @@ from itertools import pairwise
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.races.record.calls import StudiedCall, tables_of
+from planc_runtime.races.record.changes import Aspect
 from planc_runtime.races.record.points import Point, Tier, points_of
-from planc_runtime.races.record.sql_traces import mentions, queried_in
+from planc_runtime.races.record.sql_traces import mentions, named_in, queried_in
 
 
 def holds(
@@ -49,11 +50,11 @@ def _distinct_holds(
         is_conflict = mentions(this, contested | seen if this.changes else contested)
         conflicts += is_conflict or (this.commits and conflicts > committed)
         committed = conflicts if this.commits else committed
-        has_read |= not (this.changes and this.sql) and mentions(this, changed)
+        has_read |= not (this.changes and this.sql) and mentions(this, contested)
         if this.is_embedded and this.commits:
             continue
         reads_again = conflicts and mentions(coming, changed) and coming.time < last_change
-        if coming.changes and has_read and mentions(coming, tables_of(own)):
+        if coming.changes and has_read and mentions(coming, tables_of(own) | (contested - changed)):
             tier = Tier.AFTER_READ
         elif conflicts and _stores(coming):
             tier = Tier.AFTER_CONFLICT
@@ -70,7 +71,10 @@ class Distance(IntEnum):
     SAME_ROWS = 0
     SAME_TABLE = 1
     READS_TABLE = 2
+    """Each reads a table that the other changes, or one reads a table from which rows go."""
     OTHER_RECORD = 3
+    ONE_WAY = 4
+    """Only one is known to read what the other changes, so it can mostly count as the first."""
 
 
 def distance(one: StudiedCall, other: StudiedCall) -> Distance | None:
@@ -79,8 +83,16 @@ def distance(one: StudiedCall, other: StudiedCall) -> Distance | None:
         return Distance.SAME_ROWS
     if tables_of(one) & tables_of(other):
         return Distance.SAME_TABLE
-    is_tied = tables_seen(one, tables_of(other)) or tables_seen(other, tables_of(one))
-    return Distance.READS_TABLE if is_tied else None
+    directions = (one, other), (other, one)
+    is_mutual = all(named_in(a.trace, tables_of(b)) for a, b in directions)
+    if is_mutual or any(tables_seen(a, _tables_losing_rows(b)) for a, b in directions):
+        return Distance.READS_TABLE
+    return Distance.ONE_WAY if any(tables_seen(a, tables_of(b)) for a, b in directions) else None
+
+
+def _tables_losing_rows(entry: StudiedCall) -> set[str]:
+    """A foreign key ties such a table to others, which no statement of the write names."""
+    return {place.table for place in entry.places if place.aspect is Aspect.REMOVED}
 
 
 def _rows_of(entry: StudiedCall) -> set[tuple[str, str]]:

@@ -1,7 +1,8 @@
 """The choice of the trials in which one write meets one incident.
 
 A restart is slow, so one write, the *witness*, meets what depends more on the stack than on the
-write: the crash of a database, a new version, and a start of the service during an outage.
+write: the crash of a database, a new version, a start of the service during an outage, and all
+calls of the block during an outage.
 """
 
 from collections.abc import Iterator
@@ -18,10 +19,19 @@ from planc_runtime.races.act.incidents import (
 )
 from planc_runtime.races.act.job_claims import BusyMoment, busy_moment
 from planc_runtime.races.act.routine import perform
+from planc_runtime.races.act.whole_session import WITH_WHOLE_SESSION, SessionUnderIncident
 from planc_runtime.races.evidence.scenes import Scenes
 from planc_runtime.races.record.attempts import Attempt, Miss, Scene
 from planc_runtime.races.record.needs import Perform
-from planc_runtime.races.record.trials import BlockIncident, Method, Rank, Round, SubjectKind, Trial
+from planc_runtime.races.record.trials import (
+    BlockIncident,
+    Method,
+    Rank,
+    Round,
+    SubjectKind,
+    Trial,
+    as_variation,
+)
 from planc_runtime.races.search.interruptions import SingleWrite
 from planc_runtime.races.search.series import SearchContext
 from planc_runtime.races.stack.stages import Stage, StagedRun
@@ -42,6 +52,8 @@ class IncidentTrials(SingleWrite):
             for trial in self._trials(fault, is_witness=is_witness)
             if trial.is_thorough or not fault.is_slow
         ]
+        if is_witness:
+            self.pending += self._trials_of_session()
 
     def _trials(self, fault: BlockIncident, *, is_witness: bool) -> Iterator[Trial]:
         """Those that restart the service come last, because they may end its sessions."""
@@ -59,10 +71,37 @@ class IncidentTrials(SingleWrite):
             if is_substitute or (has_job and fault.kind != Incident.CRASH):
                 yield trial
             return
-        yield trial
+        is_variation = not is_witness and self._is_variation(fault)
+        yield as_variation(trial) if is_variation else trial
         if fault.kind not in (Incident.PAUSE, Incident.ISOLATE):
             rank = Rank(Round.RESTARTS if is_witness else Round.MORE_RESTARTS, turn=fault.number)
             yield trial._replace(rank=rank, is_thorough=True)
+
+    def _is_variation(self, fault: BlockIncident) -> bool:
+        """Return whether the incident of a database can show little that lost answers do not.
+
+        It can if the write also uses another service. A stall can also make it store twice.
+        """
+        entry = self._entry
+        is_of_database = set(fault.machines).issubset(self._services.sql_servers)
+        senders = {each.sender for each in entry.statements} - self._services.workers
+        is_direct = bool(senders) and senders.issubset(entry.call.machines)
+        if not (is_of_database and is_direct) or entry.late.places or entry.sent:
+            return False
+        if self._cached_reads or len(self._services.stores) > len(self._services.sql_servers):
+            return False
+        return fault.kind is not Incident.PAUSE or entry.change.is_repeatable
+
+    def _trials_of_session(self) -> Iterator[Trial]:
+        """Each dependency gets one, under the incident in which calls fail the soonest."""
+        faults, met = self._incidents.all, set[tuple[str, ...]]()
+        for fault in (e for kind in WITH_WHOLE_SESSION for e in faults if e.kind is kind):
+            is_called = not set(fault.machines).isdisjoint(self._entry.call.machines)
+            if not (is_called or self._incidents.hits_worker(fault, self._entry)):
+                when = Round.MORE_RESTARTS if fault.machines in met else Round.RESTARTS
+                rank = Rank(when, turn=len(faults) + fault.number)
+                yield Trial(Method.INCIDENT, rank, incident=fault, has_whole_session=True)
+                met.add(fault.machines)
 
     async def perform(self, need: Perform) -> Attempt:
         trial, fault, runner, entry = need.trial, need.trial.incident, self._runner, self._entry
@@ -72,9 +111,14 @@ class IncidentTrials(SingleWrite):
             moment = busy_moment(self._whole, fault.machines, runner.session.ledger)
             if moment is None:
                 return Attempt(None, Miss.NEEDLESS)
-        reads = await self._scenes.sound_reads(entry) if trial.is_thorough else ()
+        needs_reads = trial.is_thorough or trial.has_whole_session
+        reads = await self._scenes.sound_reads(entry) if needs_reads else ()
         others = await self._scenes.other_writes(entry) if need.with_other_writes else ()
-        if not trial.is_thorough and self._incidents.may_hit_cache(fault, entry):
+        if trial.has_whole_session:
+            # The reads of its record need the write, or they would end early with 404.
+            after = entry.start._replace(position=runner.session.after(entry))
+            stage, cache = await runner.session.stage(after), None
+        elif not trial.is_thorough and self._incidents.may_hit_cache(fault, entry):
             stage, cache = await self._filling.prepare(entry.start)
         else:
             stage, cache = await runner.session.stage(entry.start), None
@@ -90,6 +134,8 @@ class IncidentTrials(SingleWrite):
         trial, fault = need.trial, need.trial.incident
         assert fault is not None
         common = self._incidents, fault, self._whole, stage, self._services.starts
+        if trial.has_whole_session:
+            return SessionUnderIncident(*common)
         if moment:
             return StopOfBusyWorker(*common, moment)
         if trial.is_of_worker:

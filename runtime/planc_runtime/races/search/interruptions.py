@@ -37,6 +37,8 @@ from planc_runtime.races.study.repeatability import repeatable_run
 
 _SURE_COMMITS, _SURE_CRASHES = 4, 3
 """The lost commits and the restarts of one write that are not left to the round `FURTHER`."""
+_SURE_HIDDEN_CHANGES = 2
+_ATTEMPTS = 3
 _REFERENCES = 4
 """A job may overtake its commit without planc's help, and the reference must have the job."""
 
@@ -80,26 +82,35 @@ class Interruptions(SingleWrite):
         self._judged = 0
         """How many of them the trials before the latest have left."""
         self._crashes = 0
-        own = _points_of_request(whole, self._runner.session.ledger)
+        self._attempts = Counter[tuple[Method, Rank]]()
+        self._latest: tuple[Trial, Attempt] | None = None
+        self.pending = self._trials_in(whole)
+
+    def _trials_in(self, run: Run) -> list[Trial]:
+        own = _points_of_request(run, self._runner.session.ledger)
         losable = [each for each in own if not each.statement.is_embedded]
         commits = [each for each in losable if each.statement.commits]
         sure = list(commits_of_records(losable, self._entry))[:_SURE_COMMITS]
         changes = [e for e in losable if e.statement.changes and not e.statement.commits]
-        self.pending = [
+        # A function may hide any number of changes, and a query before it may be one.
+        count = _SURE_HIDDEN_CHANGES if any(not e.statement.sql for e in changes) else 1
+        trials = [
             Trial(method, rank._replace(turn=turn), point)
             for method, rank, points in (
                 (Method.LOST_ANSWER, Rank(Round.SECOND), sure),
+                (Method.LOST_ANSWER, Rank(Round.SECOND, Tier.AFTER_CONFLICT), changes[:count]),
                 (Method.LOST_ANSWER, Rank(Round.FURTHER), [e for e in commits if e not in sure]),
-                (Method.LOST_ANSWER, Rank(Round.FURTHER, Tier.AFTER_CONFLICT), changes),
+                (Method.LOST_ANSWER, Rank(Round.FURTHER, Tier.AFTER_CONFLICT), changes[count:]),
                 (Method.CRASH, Rank(Round.CRASHES), gaps_between_commits(own)),
             )
             for turn, point in enumerate(points, start=1)
         ]
-        self.pending += _crashes_at_mocks(whole)
+        return trials + _crashes_at_mocks(run)
 
     async def perform(self, need: Perform) -> Attempt:
         trial = need.trial
         attempt = await perform(self._runner, self._entry.start, [self._write], self._fault(trial))
+        self._latest = trial, attempt
         if attempt.has_crashed and trial.method is Method.CRASH and not self._runner.is_patient:
             self._count_crash()
         return attempt
@@ -108,7 +119,23 @@ class Interruptions(SingleWrite):
         if ending in (Ending.VOID, Ending.NEEDS_FRESH_RECORDS):
             # This trial may not have left its remainder, so its repetition must not be skipped.
             del self._remainders[self._judged :]
-        self._judged = len(self._remainders)
+        self._judged, latest, self._latest = len(self._remainders), self._latest, None
+        if ending is Ending.VOID and latest is not None:
+            self.pending += self._second_chance(*latest)
+
+    def _second_chance(self, missed: Trial, attempt: Attempt) -> list[Trial]:
+        """Whether a write is tested must not depend on the one run from which its point came.
+
+        That run may have opened a connection or filled a cache. And this one may have got a
+        connection that an earlier trial has broken.
+        """
+        key = missed.method, missed.rank
+        self._attempts[key] += 1
+        if self._attempts[key] >= _ATTEMPTS or missed.rank.round.is_variation:
+            return []
+        has_worked = attempt.run is not None and self._known.has_worked(attempt.run)
+        present = self._trials_in(attempt.run) if attempt.run and has_worked else ()
+        return [next((each for each in present if (each.method, each.rank) == key), missed)]
 
     def _fault(self, trial: Trial) -> Interruption:
         incidents, reads = self._context.incidents, self._cached_reads
@@ -148,9 +175,12 @@ class Interruptions(SingleWrite):
 class SlowCommits(SingleWrite):
     def __init__(self, context: SearchContext, whole: StagedRun) -> None:
         super().__init__(context, SubjectKind.SLOW_COMMIT, whole)
-        self.pending = [
-            Trial(Method.SLOW_COMMIT, Rank(Round.SECOND), point) for point in _before_commits(whole)
-        ]
+        # A job that is quicker than the response shows only as a request or a second connection.
+        may_have_job = self._entry.late.places or self._entry.sent or self._services.workers
+        runs = (self._entry.statements, whole.statements)
+        has_helper = any(len({each.connection for each in run}) > 1 for run in runs)
+        rank = Rank(Round.SECOND if may_have_job or has_helper else Round.FURTHER)
+        self.pending = [Trial(Method.SLOW_COMMIT, rank, each) for each in _before_commits(whole)]
 
     async def run_references(self) -> bool:
         usual, runs = self._entry.change.commits | self._whole.change.commits, []

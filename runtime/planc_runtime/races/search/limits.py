@@ -9,13 +9,14 @@ from planc_runtime.races.record.calls import Start, StudiedCall, Write, tables_o
 from planc_runtime.races.record.changes import Aspect, Change, Facts, Place
 from planc_runtime.races.record.entries import Omissions
 from planc_runtime.races.record.runs import Run
+from planc_runtime.races.record.sql_traces import mentions
 from planc_runtime.races.stack.stages import StagedRun
 from planc_runtime.races.stack.table_comparison import change_between
 from planc_runtime.races.study.expected_commits import await_jobs
 from planc_runtime.races.study.serial_runs import Runner
 
-_BLIND_STEPS = 26
-"""The repetitions if the tables do not tell where the limit is. They reach a quota of 25."""
+_BLIND_STEPS, _FEW_BLIND_STEPS = 26, 11
+"""The repetitions if the tables do not tell where the limit is. They reach a quota of 25 or 10."""
 _MAX_STEPS = 300
 _STEPS_PAST_LIMIT = 8
 """A value that comes back in these calls is chosen in turn or at random, and shows no limit."""
@@ -24,10 +25,12 @@ _PROBES = (True, True, False, False, True, False)
 
 
 async def last_accepting_start(
-    runner: Runner, entry: StudiedCall, omissions: Omissions
+    runner: Runner, entry: StudiedCall, omissions: Omissions, *, is_thorough: bool
 ) -> Start | None:
     """Repeat a write until it is refused. Return None unless it has worked at least twice."""
     session, observer = runner.session, runner.observer
+    if not _may_check_limit(entry):
+        return None
     falling = _falling(entry.change, entry)
     may_have_limit = _may_use_up(observer.relevance.of(entry.change))
     if not observer.databases.is_disposable:
@@ -40,7 +43,8 @@ async def last_accepting_start(
     start = entry.start
     contents = (stage := await session.stage(start)).contents
     reachable = (steps for steps in falling.values() if steps <= _MAX_STEPS)
-    for done in range(max([_BLIND_STEPS, *reachable])):
+    blind = _BLIND_STEPS if is_thorough or _counts_own_rows(entry) else _FEW_BLIND_STEPS
+    for done in range(max([blind, *reachable])):
         observer.clear()
         sent = observer.effects.count()
         reply = await session.repeat_write(stage, entry)
@@ -72,6 +76,8 @@ async def last_accepting_start(
     if limit := await _before_other_rows(runner, start, entry, walk.change, done + 1):
         return limit
     omissions.without_limit.update(dict.fromkeys(falling, entry.call.name))
+    if blind == _FEW_BLIND_STEPS:
+        omissions.higher_limits += 1
     if not falling:
         omissions.unreached_limits[entry.call.name] = f"{done + 1} calls reached none"
     return None
@@ -142,6 +148,17 @@ async def is_stored_refusal(
 
 def _before_last(start: Start, entry: StudiedCall, accepted: int) -> Start | None:
     return start._replace(repeated=(entry,) * (accepted - 1)) if accepted > 1 else None
+
+
+def _may_check_limit(entry: StudiedCall) -> bool:
+    """A write that reads nothing of what it changes has no check that another could overtake."""
+    queries = (each for each in entry.trace if not each.changes or mentions(each, ["select"]))
+    return not entry.trace or any(mentions(each, entry.change.tables) for each in queries)
+
+
+def _counts_own_rows(entry: StudiedCall) -> bool:
+    sums = (each for each in entry.trace if each.sql and mentions(each, ["count", "sum"]))
+    return any(mentions(each, entry.change.added) for each in sums)
 
 
 def _may_use_up(facts: Facts) -> bool:

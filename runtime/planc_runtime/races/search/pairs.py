@@ -16,10 +16,10 @@ from planc_runtime.races.record.attempts import Attempt, Miss
 from planc_runtime.races.record.calls import Start, StudiedCall, Write, cached_reads, tables_of
 from planc_runtime.races.record.facts import EqualRuns, References, SerialChanges
 from planc_runtime.races.record.needs import Perform
-from planc_runtime.races.record.points import Tier
+from planc_runtime.races.record.points import Point, Tier
 from planc_runtime.races.record.runs import Run
 from planc_runtime.races.record.sql_traces import mentions, queried_in
-from planc_runtime.races.record.trials import Method, Rank, Round, SubjectKind, Trial
+from planc_runtime.races.record.trials import Method, Rank, Round, SubjectKind, Trial, as_variation
 from planc_runtime.races.search.holds import Distance, holds, last_commit, reads_before_change
 from planc_runtime.races.search.limits import is_stored_refusal
 from planc_runtime.races.search.series import SearchContext, Series
@@ -32,6 +32,7 @@ _REQUIRED_HOLDS = {
     Distance.SAME_TABLE: 2,
     Distance.READS_TABLE: 1,
     Distance.OTHER_RECORD: 0,
+    Distance.ONE_WAY: 0,
 }
 """How many holds of each call come before the round `FURTHER`."""
 _OVERLAPS: Mapping[Method, Callable[[Trial, Sequence[Run], Services], Overlap]] = {
@@ -44,15 +45,25 @@ Choice = tuple[Write, Write, Start]
 
 
 class Pair(Series):
-    """`choices` are the calls and the states to try, in order."""
+    """`choices` are the calls and the states to try, in order.
+
+    If `is_variation` is true, all of its trials are in the round `FURTHER`.
+    """
 
     def __init__(
-        self, context: SearchContext, choices: Sequence[Choice], distance: Distance, rounds: int
+        self,
+        context: SearchContext,
+        choices: Sequence[Choice],
+        distance: Distance,
+        rounds: int,
+        *,
+        is_variation: bool,
     ) -> None:
         super().__init__(context, SubjectKind.PAIR, (each.entry for each in choices[0][:2]))
         self._choices = choices
         self._distance = distance
-        self._rounds = rounds
+        self._rounds, self._is_variation = rounds, is_variation
+        self._has_given_up_holds = False
         self._writes = choices[0][:2]
         self._start = choices[0][2]
         self._serial: Sequence[StagedRun] = ()
@@ -97,7 +108,8 @@ class Pair(Series):
         if attempt.single_worker is not None:
             self.pending = [each for each in self.pending if each.method is Method.NO_HOLD]
         was_last_hold = attempt.miss is Miss.VOID and not self.pending
-        if attempt.single_worker is not None or attempt.has_passed_hold or was_last_hold:
+        is_hold_useless = attempt.has_passed_hold or attempt.is_behind_mutex
+        if attempt.single_worker is not None or is_hold_useless or was_last_hold:
             self._give_up_holds()
 
     def _learn_from_references(self, earlier: Sequence[Run]) -> None:
@@ -158,7 +170,9 @@ class Pair(Series):
                     is_of_worker and bool(queried_in([point.statement], tables_of(other))),
                 )
                 earlier = by_group[group] if tier is Tier.AFTER_READ else turns.total()
-                is_needed = earlier < _REQUIRED_HOLDS[self._distance]
+                is_needed = (tier is Tier.AFTER_READ or is_late) and (
+                    earlier < _REQUIRED_HOLDS[self._distance] or self._may_be_best(point)
+                )
                 turn = self._distance + turns[tier]
                 rank = Rank(Round.SECOND if is_needed else Round.FURTHER, tier, turn)
                 held = point.of_job(traces[first]) if is_of_worker else point
@@ -176,12 +190,18 @@ class Pair(Series):
             # A doubtful read is enough here, or chance would take the place of further holds.
             is_aimed = any(each.rank.tier is Tier.AFTER_READ for each in trials)
         if not all(traces):
-            trials += self._without_hold(self._rounds)
+            trials += self._without_hold(self._rounds, needed=self._rounds)
         elif not is_aimed:
             # The calls may still race in the service's memory, or inside an insertion.
-            trials += self._without_hold(self._rounds // 4)
+            trials += self._without_hold(self._rounds // 4, needed=1)
+        if self._is_variation:
+            return list(map(as_variation, trials))
         best, *others = trials
         return [best._replace(rank=Rank(Round.FIRST, turn=self._distance)), *others]
+
+    def _may_be_best(self, point: Point) -> bool:
+        """SQLite does not show which transaction changes the rows that both calls change."""
+        return point.statement.is_embedded and self._distance is Distance.SAME_ROWS
 
     def _workers_in(self, trace: Sequence[SqlStatement], write: StudiedCall) -> set[str]:
         """Return the senders of a trace that did not get the request.
@@ -195,18 +215,21 @@ class Pair(Series):
     def _directions(self) -> range:
         return range(1 if self._writes[0].entry is self._writes[1].entry else 2)
 
-    def _without_hold(self, rounds: int) -> Iterator[Trial]:
+    def _without_hold(self, rounds: int, needed: int) -> Iterator[Trial]:
         for turn in range(rounds):
             head_start = _HEAD_STARTS[turn // 2 % len(_HEAD_STARTS)]
             rank = Rank(Round.FURTHER, turn=self._distance + turn)
-            if self._distance is Distance.SAME_ROWS:
+            if self._distance is Distance.SAME_ROWS and turn < needed and not self._is_variation:
                 # An aimed trial comes first, because its evidence has the order of the statements.
                 rank = rank._replace(round=Round.SECOND, tier=Tier.OTHER)
             yield Trial(Method.NO_HOLD, rank, None, turn % 2, head_start)
 
     def _give_up_holds(self) -> None:
-        if not any(each.method is Method.NO_HOLD for each in self.pending):
-            self.pending += self._without_hold(self._rounds // 2)
+        """Only chance can make the calls overlap, as if the service locks each statement."""
+        if not self._has_given_up_holds:
+            self._has_given_up_holds, rounds = True, self._rounds // 2
+            self.pending = [each for each in self.pending if each.method is not Method.NO_HOLD]
+            self.pending += self._without_hold(rounds, needed=rounds)
 
     def _lock_trials(self) -> Iterator[Trial]:
         """Yield the trials behind locked rows.
@@ -219,8 +242,10 @@ class Pair(Series):
             return
         for turn, table in enumerate(sorted(one.at_response.tables & other.at_response.tables)):
             is_contested = all(changed_rows(self._known, run, table) for run in alone)
-            if is_contested and (one is other or any(_has_subquery(run, table) for run in alone)):
-                rank = Rank(Round.SECOND, Tier.AFTER_CONFLICT, turn)
+            has_subquery = any(_has_subquery(run, table) for run in alone)
+            if is_contested and (one is other or has_subquery):
+                when = Round.SECOND if has_subquery else Round.FURTHER
+                rank = Rank(when, Tier.AFTER_CONFLICT, turn)
                 for first in self._directions():
                     yield Trial(Method.LOCKED_ROWS, rank, first=first, locked_table=table)
 

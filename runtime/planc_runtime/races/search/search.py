@@ -14,7 +14,6 @@ from planc_runtime.races.record.trials import (
     Ending,
     Method,
     NoFreshRecords,
-    Priority,
     Rank,
     Round,
     Subject,
@@ -69,11 +68,15 @@ class Search:
         self.subjects = await subjects.without_incidents(runs)
         self.subjects += subjects.with_incidents(runs)
 
-    async def needless_trials(self) -> dict[Series, list[Trial]]:
-        return await needless_incidents(self.runner, self.context.incidents, self.subjects)
+    async def skip_needless_trials(self) -> None:
+        needless = await needless_incidents(self.runner, self.context.incidents, self.subjects)
+        for subject, trials in needless.items():
+            self.skip(subject, trials, Ending.NOT_NEEDED)
+            subject.pending = [each for each in subject.pending if each not in trials]
 
-    async def at_limit(self, entry: StudiedCall) -> list[Series]:
-        return await Subjects(self.context, self.block.selection).at_limit(entry, self.writes)
+    async def at_limit(self, entry: StudiedCall, *, is_thorough: bool) -> list[Series]:
+        subjects = Subjects(self.context, self.block.selection)
+        return await subjects.at_limit(entry, self.writes, is_thorough=is_thorough)
 
     async def run_for(self, began: float, seconds: float) -> None:
         """Run the trials that fit into a time. A block without `for` uses `FixedSet`."""
@@ -84,9 +87,7 @@ class Search:
 
     async def _run_rounds(self, began: float, time: float) -> None:
         await self.prepare()
-        for subject, trials in (await self.needless_trials()).items():
-            self.skip(subject, trials, Ending.NOT_NEEDED)
-            subject.pending = [each for each in subject.pending if each not in trials]
+        await self.skip_needless_trials()
         now, subjects = self.runner.observer.now, self.subjects
         # The first runs of a slow service must not leave the trials without any time.
         end = max(began + time, now() + time / 2)
@@ -101,7 +102,7 @@ class Search:
         alarms, known = self.alarms, self.block.known
         untried = [e for e in self.writes if not loses_own_updates(e.position, alarms, known)]
         while untried and now() < ends[Round.LIMITS] and not self._has_ended():
-            subjects += await self.at_limit(untried.pop(0))
+            subjects += await self.at_limit(untried.pop(0), is_thorough=True)
             await self.try_rounds(subjects, [Round.FIRST], end)
             await self.try_rounds(subjects, [Round.SECOND], ends[Round.LIMITS])
         await self.try_rounds(subjects, [Round.SECOND, Round.FURTHER], ends[Round.LIMITS])
@@ -131,14 +132,10 @@ class Search:
         rounds: Sequence[Round],
         end: float = inf,
         *,
-        most: int | None = None,
         turn: int | None = None,
     ) -> None:
-        """Run the trials of some rounds, the best first. `most` limits the round `FURTHER`."""
-        further_trials = 0
+        """Run the trials of some rounds, the best first."""
         while self.runner.observer.now() < end and not self._has_ended():
-            if further_trials == most:
-                rounds = [each for each in rounds if each is not Round.FURTHER]
             trials = [
                 (subject, trial)
                 for subject in subjects
@@ -150,7 +147,6 @@ class Search:
             subject, trial = min(trials, key=lambda each: self.priority(*each))
             self.on_trial(subject.subject, trial)
             if subject in self.context.with_references:
-                further_trials += trial.rank.round is Round.FURTHER
                 await self._try(subject, trial)
             else:
                 await self._make_references(subject)
@@ -182,7 +178,7 @@ class Search:
         self.skip(series, series.pending, Ending.VOID)
         series.pending = []
 
-    def priority(self, subject: Series, trial: Trial) -> Priority:
+    def priority(self, subject: Series, trial: Trial) -> tuple[Round, bool, Rank]:
         """The further trials of a pair that has failed mostly show the same harm again.
 
         A page that records each visit pairs with most writes, and would crowd out their trials.

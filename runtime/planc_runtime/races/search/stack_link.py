@@ -43,14 +43,18 @@ class StackLink:
 
     async def send(self, message: object) -> None:
         """Raises StackLost."""
-        # A record may have a token of this stack, which the other process must mask.
-        secrets = SECRETS.of_scenario - self._sent_secrets
-        self._sent_secrets.update(secrets)
         try:
-            self.writer.write(frame(pickle.dumps((list(SECRETS.logins), secrets, message))))
+            self.post(message)
             await self.writer.drain()
         except OSError:
             raise StackLost from None
+
+    def post(self, message: object) -> None:
+        """Send a message without waiting for it to leave."""
+        # A record may have a token of this stack, which the other process must mask.
+        secrets = SECRETS.of_scenario - self._sent_secrets
+        self._sent_secrets.update(secrets)
+        self.writer.write(frame(pickle.dumps((list(SECRETS.logins), secrets, message))))
 
     async def receive(self) -> Any:
         """Raises StackLost."""

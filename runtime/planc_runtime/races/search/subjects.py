@@ -2,13 +2,13 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import combinations_with_replacement
 
 from planc_runtime.races.evidence.scenes import Scenes
 from planc_runtime.races.record.calls import Start, StudiedCall, Write, cached_reads, distinct
 from planc_runtime.races.record.changes import Aspect
-from planc_runtime.races.record.trials import NoFreshRecords
+from planc_runtime.races.record.trials import NoFreshRecords, as_variation
 from planc_runtime.races.search.holds import Distance, distance
 from planc_runtime.races.search.incidents import IncidentTrials
 from planc_runtime.races.search.interruptions import Interruptions, SlowCommits
@@ -28,6 +28,7 @@ _ROUNDS, _REPLAY_ROUNDS = 12, 120
 class Subjects:
     context: SearchContext
     selection: Sequence[str]
+    _with_pages: set[object] = field(default_factory=set)
 
     @property
     def runner(self) -> Runner:
@@ -55,8 +56,8 @@ class Subjects:
                 choice = Write(entry), Write(entry), after
                 subjects.append(self._pair([choice], Distance.SAME_TABLE))
             if self._is_selected(entry):
-                subjects.append(Interruptions(self.context, run))
-                subjects.append(SlowCommits(self.context, run))
+                faults = Interruptions(self.context, run), SlowCommits(self.context, run)
+                subjects += self._unless_page(entry, faults)
             if entry.late.places:
                 for later in runs:
                     if entry.position < later.earliest and self._is_selected(entry, later):
@@ -84,14 +85,33 @@ class Subjects:
             entry for entry in runs if self.context.incidents.all and self._is_selected(entry)
         ]
         witness = max(
-            writes, key=lambda entry: (bool(entry.change.added), entry.works_at), default=None
+            writes,
+            key=lambda e: (not e.is_writing_get, bool(e.change.added), e.works_at),
+            default=None,
         )
-        scenes = Scenes(self.runner, self.context.omissions)
-        return [
+        # An incident loses a job more often than anything else, and the wait for it is the longest.
+        writes.sort(key=lambda entry: not entry.late.places)
+        scenes = Scenes(self.runner, self.context.omissions, dict(runs))
+        trials = (
             IncidentTrials(self.context, scenes, runs[e], is_witness=e is witness) for e in writes
-        ]
+        )
+        return [*self._unless_page(each.entries[0], [each]) for each in trials]
 
-    async def at_limit(self, entry: StudiedCall, writes: Sequence[StudiedCall]) -> list[Series]:
+    def _unless_page(self, write: StudiedCall, subjects: Sequence[Series]) -> Sequence[Series]:
+        """Leave the faults of a page that records its visits to a hunt, beside other writes."""
+        others = (each for each in self.runner.session.writes if not each.is_writing_get)
+        if (
+            write.is_writing_get
+            and not (write.is_link or write.sent or write.late.places)
+            and any(others)
+        ):
+            for subject in subjects:
+                subject.pending = list(map(as_variation, subject.pending))
+        return subjects
+
+    async def at_limit(
+        self, entry: StudiedCall, writes: Sequence[StudiedCall], *, is_thorough: bool
+    ) -> list[Series]:
         """Return the pairs that compete for the last of what a write uses up."""
         rivals = [
             other
@@ -100,9 +120,14 @@ class Subjects:
             and other.earliest <= entry.works_at
             and not set(other.places).isdisjoint(entry.places)
         ]
+        is_repeated_page = entry.is_writing_get and entry not in distinct(writes)
+        if not rivals or (is_repeated_page and not is_thorough):
+            return []
         omissions = self.context.omissions
         try:
-            if rivals and (start := await last_accepting_start(self.runner, entry, omissions)):
+            if start := await last_accepting_start(
+                self.runner, entry, omissions, is_thorough=is_thorough
+            ):
                 second_calls = (Write(e, e is entry and e.has_variant) for e in rivals)
                 choices = ((Write(entry), each, start) for each in second_calls)
                 return [self._pair([each], Distance.SAME_ROWS) for each in choices]
@@ -134,7 +159,17 @@ class Subjects:
 
     def _pair(self, choices: Sequence[Choice], gap: Distance) -> Pair:
         rounds = _REPLAY_ROUNDS if self.selection else _ROUNDS
-        return Pair(self.context, choices, gap, rounds)
+        a, b, start = choices[0]
+        # A page that records each visit pairs with most writes.
+        has_page = a.entry.is_writing_get or b.entry.is_writing_get
+        is_minor = bool(start.repeated) or (has_page and gap is not Distance.SAME_ROWS)
+        is_variation = gap > Distance.READS_TABLE or (is_minor and a.entry is not b.entry)
+        if has_page and not (is_variation or start.repeated):
+            # A recording opens the same page after each write.
+            pages = frozenset((e.call.name, e.call.request) for e in (a.entry, b.entry))
+            is_variation = (key := (pages, a.entry is b.entry, gap)) in self._with_pages
+            self._with_pages.add(key)
+        return Pair(self.context, choices, gap, rounds, is_variation=is_variation)
 
     async def _updates_when_repeated(self, entry: StudiedCall, start: Start) -> bool:
         """Return whether the repetition of a write changes the row that the first has added."""

@@ -42,6 +42,8 @@ class MockEffects:
         self._hold: RequestHold | None = None
         self.of_workers = Counter[Place]()
         """All effects that workers have sent, whatever a restore has taken back."""
+        self.used_routes: set[Place] = set()
+        """The routes that have had an effect at any time."""
         for mock in mocks:
             mock.before_answer = partial(self._before_answer, mock)
         self.clear()
@@ -78,6 +80,7 @@ class MockEffects:
         if request["method"] in _SAFE_METHODS:
             return
         hold, route = self._hold, _route(mock, request)
+        self.used_routes.add(route)
         if is_of_worker := self._is_worker_at(peer):
             self.of_workers[route] += 1
         if hold is None or hold.reached.is_set():
@@ -91,13 +94,20 @@ class MockEffects:
 
     def count(self) -> Counter[Place]:
         """Count the effects by route. A request that its receiver may repeat safely counts once."""
-        effects = {
-            (_route(mock, request), _identity(request))
-            for mock in self._before_block
-            for request in mock.requests
-            if request["method"] not in _SAFE_METHODS and not mock.has_refused(request)
-        }
-        return Counter(place for place, _ in effects if place not in self._periodic)
+        effects = {(route, _identity(request)) for route, request in self._requests()}
+        return Counter(route for route, _ in effects)
+
+    def keys(self) -> Counter[Place]:
+        """Count the different idempotency keys by route."""
+        keys = {(route, _key_of(request)) for route, request in self._requests()}
+        return Counter(route for route, key in keys if key)
+
+    def _requests(self) -> Iterator[tuple[Place, Mapping[str, Any]]]:
+        for mock in self._before_block:
+            for request in mock.requests:
+                is_effect = request["method"] not in _SAFE_METHODS and not mock.has_refused(request)
+                if is_effect and (route := _route(mock, request)) not in self._periodic:
+                    yield route, request
 
 
 def _route(mock: MockServer, request: Mapping[str, Any]) -> Place:
@@ -109,9 +119,13 @@ def idempotency_keys(headers: Mapping[str, Any], json: Any) -> list[Any]:
     return [value for name, value in (*headers.items(), *body.items()) if _KEY in str(name).lower()]
 
 
+def _key_of(request: Mapping[str, Any]) -> str:
+    return str(next(filter(None, idempotency_keys(request["headers"], request["json"])), ""))
+
+
 def _identity(request: Mapping[str, Any]) -> Hashable:
-    if key := next(filter(None, idempotency_keys(request["headers"], request["json"])), None):
-        return str(key)
+    if key := _key_of(request):
+        return key
     if request["method"] in _IDEMPOTENT_METHODS:
         return request["path"], request["query"]
     return id(request)

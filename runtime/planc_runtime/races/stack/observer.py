@@ -3,7 +3,7 @@
 import asyncio
 from collections import Counter
 from collections.abc import AsyncIterator, Callable, Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from planc_host.polling import poll_async
 from planc_runtime.databases.contents import Contents, Databases
@@ -14,7 +14,7 @@ from planc_runtime.races.judge.relevance import Relevance
 from planc_runtime.races.record.changes import Change, Place
 from planc_runtime.races.record.commits import Commits
 from planc_runtime.races.record.facts import Fact
-from planc_runtime.races.record.sql_traces import named_in
+from planc_runtime.races.record.sql_traces import named_in, without_literals
 from planc_runtime.races.stack.journal import Journal
 from planc_runtime.races.stack.mock_effects import MockEffects
 from planc_runtime.races.stack.settling import Settling
@@ -36,6 +36,7 @@ class Observer:
     journal: Journal
     effects: MockEffects
     now: Callable[[], float]
+    _earlier: dict[tuple[str, str], SqlStatement] = field(default_factory=dict)
 
     @property
     def known(self) -> Knowledge:
@@ -54,7 +55,13 @@ class Observer:
 
     def clear(self) -> None:
         if self.watch:
+            self._earlier |= {(e.sender, without_literals(e)): e for e in self.statements}
             self.watch.clear()
+
+    @property
+    def distinct_statements(self) -> list[SqlStatement]:
+        """They include at least one of each kind that any node has sent so far."""
+        return [*self._earlier.values(), *self.statements]
 
     async def read(self, ended: Collection[str] = ()) -> Contents:
         await self.await_commits(ended)

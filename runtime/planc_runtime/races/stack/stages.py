@@ -35,6 +35,8 @@ class Stage:
     renewed: Mapping[int, Expr] = field(default_factory=dict)
     """The replacements for the results of steps before the block."""
     with_cookies: frozenset[User] = frozenset()
+    keys: Counter[Place] = field(default_factory=Counter)
+    """The number of idempotency keys that each route of a mock has got by then."""
 
     def call_of(self, entry: StudiedCall, *, is_variant: bool = False) -> Call:
         return self.calls[entry][is_variant]

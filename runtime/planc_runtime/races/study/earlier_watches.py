@@ -1,9 +1,8 @@
 """The watches for jobs and timers that a run can spare, because another run has made them.
 
-A further stack takes those of the first stack, and a replay those of the last run. Neither follows
-the calls that had no job there. A replay follows its selected calls all the same, because a fix may
-move their work into a job. A further stack does not wait for that result, unless the first stack or
-the last run has seen slow work.
+A further stack ends its watch once the first stack has ended its own. A replay does not follow the
+calls that had no job in the last run. It follows its selected calls all the same, because a fix may
+move their work into a job.
 """
 
 import hashlib
@@ -14,7 +13,6 @@ from planc_runtime.engine.stack_pool import StackPool
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.plan.statements.overlaps import ExploreTogether
 from planc_runtime.races.stack.services import Services
-from planc_runtime.races.study.job_finder import NeedsCloserLook
 from planc_runtime.races.study.kept_watch import KeptWatch, Watched
 from planc_runtime.races.study.late_work import LateWorkWatch
 from planc_runtime.races.study.serial_runs import Runner
@@ -37,8 +35,6 @@ class EarlierWatches:
         self._of_last_run = KeptWatch(Path(config.root, ".planc", "watches", name))
         self._of_first_stack = KeptWatch(pool.folder / "watch") if pool else None
         self._is_first_stack = config.options.stack <= 1
-        self._has_slow_work = False
-        self.has_watched_briefly = False
 
     def apply(self) -> None:
         """Call this before the run in order."""
@@ -48,53 +44,46 @@ class EarlierWatches:
             finder.earlier_watch = self._of_last_run.idle_watch
         elif self._of_first_stack and not self._is_first_stack:
             finder.earlier_watch = self._of_first_stack.idle_watch
-            finder.prompt_on_first_stack = self._of_first_stack.prompt_calls
-            finder.may_watch_briefly = self._watches_briefly
         kept = (each.read() for each in (self._of_first_stack, self._of_last_run) if each)
         watched = next(filter(None, kept), Watched(needs_closer_look=False))
-        finder.may_hurry = self._may_hurry() and not watched.needs_closer_look
+        is_thorough = self._config.follows_each_write or self._config.options.overlap_seconds
+        finder.is_brief = self._may_begin_again() and not (is_thorough or watched.has_slow_work)
+        expects_jobs = self._expects_jobs() or watched.needs_closer_look
+        finder.may_hurry = finder.is_brief and not expects_jobs
+        if self._of_first_stack and not self._is_first_stack:
+            finder.is_vouched_for = self._of_first_stack.has_no_slow_work
 
     async def complete(self) -> None:
         """Watch for the jobs of the writes that were not followed. Raises NeedsCloserLook."""
-        finder, watch = self._session.job_finder, LateWorkWatch(self._session)
-        if finder.hurried and self._runner.invariants.tally.in_series:
-            raise NeedsCloserLook  # The invariant may need a job that has not run yet.
-        if (first := self._of_first_stack) and not self._is_first_stack:
-            await watch.run(lambda: first.has_seen_nothing() or self._watches_briefly())
-        else:
-            await watch.run()
+        finder = self._session.job_finder
+        if self._runner.invariants.tally.in_series:
+            finder.await_slow_jobs()  # The invariant may need a job that has not run yet.
+        await LateWorkWatch(self._session).run()
         if finder.is_sought and self._is_first_stack:
             needs_closer_look = finder.needs_closer_look or self._config.follows_each_write
-            prompt = self._prompt_calls()
+            # Whatever has made this run begin again would do the same to the next one.
+            has_begun_again = self._config.follows_each_write and self._expects_jobs()
+            is_slow = finder.has_slow_work or has_begun_again
+            watched = Watched(needs_closer_look, finder.idle_watch, self._prompt_calls(), is_slow)
             for each in filter(None, (self._of_first_stack, self._of_last_run)):
-                each.write(
-                    Watched(needs_closer_look, finder.idle_watch, prompt, self._has_slow_work)
-                )
+                each.write(watched)
 
     def note_slow_work(self) -> None:
-        """Tell the further stacks at once that they must watch for as long as the first."""
-        if self._of_first_stack and not self._has_slow_work:
+        """Have the further stacks that start from now on watch for as long as the first."""
+        if self._of_first_stack:
             self._of_first_stack.write(Watched(needs_closer_look=True, has_slow_work=True))
-        self._has_slow_work = True
 
-    def _watches_briefly(self) -> bool:
-        """Decide on one watch of a further stack. The first stack checks the result."""
-        kept = filter(None, (self._of_first_stack, self._of_last_run))
-        needs_time = self._config.follows_each_write or self._block.jobs
-        is_brief = not (needs_time or any(each.has_slow_work() for each in kept))
-        self.has_watched_briefly |= is_brief
-        return is_brief
-
-    def _may_hurry(self) -> bool:
-        """Return whether jobs are unlikely, and the scenario can begin again if there are any."""
-        session, recorder, observer = self._session, self._recorder, self._runner.observer
-        expects_jobs = self._config.follows_each_write or session.ledger.workers or self._block.jobs
-        is_own = observer.databases.is_disposable and not any(
-            each.external for each in self._services.topology.nodes()
-        )
+    def _may_begin_again(self) -> bool:
+        recorder, databases = self._recorder, self._runner.observer.databases
+        has_external = any(each.external for each in self._services.topology.nodes())
+        is_own = databases.is_disposable and not has_external
         has_results = recorder.has_failed or recorder.notes.explorations
-        sees_sql = observer.watch is not None and bool(observer.databases.servers)
-        return is_own and session.may_restore and sees_sql and not (expects_jobs or has_results)
+        return is_own and self._session.may_restore and not has_results
+
+    def _expects_jobs(self) -> bool:
+        """Return True also if nothing would show a job at once."""
+        is_blind = self._runner.observer.watch is None
+        return bool(self._session.ledger.workers or self._block.jobs or is_blind)
 
     def _prompt_calls(self) -> list[str]:
         session = self._session

@@ -12,26 +12,27 @@ from planc_runtime.engine.stopwatch import spends
 from planc_runtime.errors import Inconclusive
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.plan.statements.overlaps import DeclaredJob
+from planc_runtime.races.judge.bookkeeping import Bookkeeping
 from planc_runtime.races.judge.case import LONGEST_PERIOD
 from planc_runtime.races.judge.relevance import CLOCK_STEP
 from planc_runtime.races.record.calls import Start, StudiedCall
-from planc_runtime.races.record.cells import NOW
-from planc_runtime.races.record.changes import Aspect, Change, Place, parts_of, tables_at
+from planc_runtime.races.record.changes import Aspect, Place, parts_of, tables_at
 from planc_runtime.races.record.commits import Commits
 from planc_runtime.races.record.facts import Timed
 from planc_runtime.races.record.jobs import Effect, ExpectedCommits, Kind
-from planc_runtime.races.record.sql_traces import interpreted, mentions, named_in
+from planc_runtime.races.record.sql_traces import interpreted, named_in
 from planc_runtime.races.stack.stages import Stage
 from planc_runtime.races.stack.table_comparison import change_between
 from planc_runtime.races.study.expected_commits import await_jobs, job_shown_by, narrowed
 from planc_runtime.races.study.kept_watch import IdleWatch
 from planc_runtime.races.study.ledger import CommittedChange, Ledger, Recording
 from planc_runtime.races.study.periodic_writes import PeriodicWrites
+from planc_runtime.races.study.strays import is_bookkeeping, is_periodic, may_be_job
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.overlaps import LONGEST_DELAY, job_window
 
 BRIEF_WATCH = 1.2
-"""The seconds for which a further stack watches while the first one has seen no slow work."""
+"""The seconds in which a job must begin, unless each write gets its whole window."""
 _COINCIDENCE = 0.1
 """The chance of a periodic write during a request below which two such writes in a row are no
 coincidence.
@@ -74,12 +75,12 @@ class JobFinder:
     """A run without trials awaits no jobs."""
     unfollowed: Collection[str] = ()
     """The calls of which a replay knows that they have no job."""
-    prompt_on_first_stack: Callable[[], Collection[str]] = tuple
-    """Returns the same for a further stack, once the first has followed its writes."""
-    may_watch_briefly: Callable[[], bool] = lambda: False
-    """Whether this is a further stack, which leaves the long watches to the first."""
-    on_slow_work: Callable[[], None] = lambda: None
-    """It is called for a change that a brief watch may miss."""
+    is_brief: bool = False
+    """Whether the scenario can begin again if a brief watch turns out to have missed something."""
+    is_vouched_for: Callable[[], bool] = lambda: False
+    """Whether the first stack has ended its watch, and has seen no slow work."""
+    has_slow_work: bool = False
+    """Whether a brief watch would have missed something."""
     may_hurry: bool = False
     """Whether one `LateWorkWatch` after the block may take the place of each write's window."""
     hurried: dict[StudiedCall, float] = field(default_factory=dict)
@@ -97,7 +98,10 @@ class JobFinder:
     """The same for the writes that change what a timer changes too."""
     polled: set[str] = field(default_factory=set)
     """The tables that statements have named while no call was running."""
+    polls: set[Kind] = field(default_factory=set)
+    """Those statements."""
     _first_runs: dict[StudiedCall, FirstRun] = field(default_factory=dict)
+    _briefly_followed: list[StudiedCall] = field(default_factory=list)
     _last_write: StudiedCall | None = None
     _after_last_write: list[CommittedChange] = field(default_factory=list)
     _after_windows: list[tuple[StudiedCall, CommittedChange]] = field(default_factory=list)
@@ -109,6 +113,10 @@ class JobFinder:
     def window(self) -> float:
         return job_window(has_workers=bool(self.ledger.workers))
 
+    @property
+    def _bookkeeping(self) -> Bookkeeping:
+        return self.ledger.observer.relevance.bookkeeping
+
     def window_of(self, write: StudiedCall) -> float:
         return max(self.window, self._declared_time(write))
 
@@ -117,23 +125,35 @@ class JobFinder:
         """Go on recording until the end of a write's window. Raises NeedsCloserLook."""
         if write.call.name in self.unfollowed:
             return
-        if any(each.is_late for each in recording.changes) or not self._shows_sql(recording):
+        if any(each.is_late for each in recording.changes) or not self._shows_commits(recording):
             self.look_closer()
+        began = self.ledger.observer.now()
         if self.may_hurry:
             self.hurried[write] = recording.answered
             # Within the same second, the next call could not be seen to renew such a time.
-            window = CLOCK_STEP if _has_whole_seconds(recording) else 0.0
-        elif write.call.name in self.prompt_on_first_stack():
-            window = CLOCK_STEP
-        elif self.may_watch_briefly():
-            window = BRIEF_WATCH
+            await _follow_for(recording, CLOCK_STEP if _has_whole_seconds(recording) else 0.0)
         else:
-            self._last_write, window = write, self.window_of(write)
-        left = recording.answered + window - self.ledger.observer.now()
-        await recording.follow(left)
-        self.seconds += max(0.0, left)
-        if any(each.time > recording.first_read + BRIEF_WATCH for each in recording.changes):
-            self.on_slow_work()
+            self._last_write = write
+            await self._follow_in_window(write, recording)
+        self.seconds += self.ledger.observer.now() - began
+
+    async def _follow_in_window(self, write: StudiedCall, recording: Recording) -> None:
+        """A brief watch goes on only once something has begun that has followed no other write."""
+        known = self._late_parts(PeriodicWrites())
+        tables = {each.table for each in self.declared if each.call == write.call.name}
+
+        def late_parts() -> set[Place]:
+            return {each.part for each in recording.changes if each.is_late}
+
+        await _follow_for(recording, BRIEF_WATCH)
+        if self.is_brief and tables:
+            window = self.window_of(write)
+            await _follow_for(recording, window, until=lambda: tables <= tables_at(late_parts()))
+            await recording.follow(BRIEF_WATCH)
+        elif self.is_brief and late_parts() <= known:
+            self._briefly_followed.append(write)
+        else:
+            await _follow_for(recording, self.window_of(write))
 
     def look_closer(self) -> None:
         """Follow each write from now on. Raises NeedsCloserLook if that is too late for one."""
@@ -141,12 +161,15 @@ class JobFinder:
         if self.hurried:
             raise NeedsCloserLook
 
-    def _shows_sql(self, recording: Recording) -> bool:
-        """Only its queries show a job for which a later write has left nothing to do."""
-        observer = self.ledger.observer
-        if any(each.is_embedded for each in observer.statements):
-            return False
-        return not recording.changes or any(each.sql for each in observer.statements)
+    def await_slow_jobs(self) -> None:
+        """Call this if a call may lack the job of an earlier write. Raises NeedsCloserLook."""
+        self.look_closer()
+        self.is_brief = False
+        if self._briefly_followed:
+            raise NeedsCloserLook
+
+    def _shows_commits(self, recording: Recording) -> bool:
+        return not recording.changes or bool(self.ledger.observer.statements)
 
     def note(self, entry: StudiedCall, stage: Stage, recording: Recording) -> None:
         """Keep the first run of a call, and attribute to the call all but the periodic writes."""
@@ -155,16 +178,24 @@ class JobFinder:
         whole = Effect(change, observer.effects.count() - stage.sent)
         self._first_runs[entry] = FirstRun(recording, whole, tuple(observer.statements))
         self._attribute(entry, self._first_commits(entry))
-        idle = (each for each in observer.statements if each.time > recording.first_read)
-        self.polled |= named_in(idle, recording.contents)
+        idle = [each for each in observer.statements if each.time > recording.first_read]
+        self._note_polls(idle, recording)
         if any(each.is_late for each in recording.changes):
             self.look_closer()
+
+    def _note_polls(self, statements: Sequence[SqlStatement], recording: Recording) -> None:
+        self.polled |= named_in(statements, recording.contents)
+        self.polls.update(self.ledger.kinds_of(statements))
 
     def give_to_earlier_job(self, read: StudiedCall, parts: Collection[Place]) -> None:
         """Take from a read what it does not do again, if the job of an earlier write may have.
 
-        It would else pass for the read's bookkeeping, in which a race is no failure.
+        It would else pass for the read's bookkeeping, in which a race is no failure. Raises
+        NeedsCloserLook if that job may be unknown.
         """
+        is_hidden = bool(self.hurried) and not any(each.sql for each in read.statements)
+        if parts and (self._briefly_followed or is_hidden):
+            raise NeedsCloserLook
         earlier = [e for e in self._first_runs if e.position < read.position and e.late.places]
         if earlier and read in self._first_runs:
             rest = [each for each in self._own_changes(read) if each.part in parts]
@@ -174,47 +205,104 @@ class JobFinder:
     @spends(Phase.WATCH)
     async def watch_end(self) -> None:
         """Follow the last write for longer, and watch the idle system if anything came late."""
-        if self._last_write is not None:
-            left = LONGEST_DELAY - self.window_of(self._last_write)
-            recording = await self.ledger.from_now()
-            await recording.follow(left)
-            self.seconds += max(0.0, left)
-            self._after_last_write = recording.changes
-            if recording.changes:
-                self.on_slow_work()
-            await self._watch_idle_if_needed(self._quiet_time(self._last_write))
-
-    def _quiet_time(self, last_write: StudiedCall) -> float:
-        """Return for how long nothing has changed, which counts as a watch of the idle system."""
+        if self._last_write is None:
+            return
+        observer, answered = self.ledger.observer, self._answered(self._last_write)
+        recording = await self.ledger.from_now()
+        await recording.follow(answered + LONGEST_DELAY - observer.now(), until=self.is_vouched_for)
+        self.seconds += observer.now() - recording.began
+        self._after_last_write = recording.changes
+        self._note_polls(observer.statements, recording)
         changes = (e for run in self._first_runs.values() for e in run.recording.changes)
-        times = (each.time for each in (*changes, *self._after_last_write))
-        since = max(self._first_runs[last_write].recording.answered, *times, 0.0)
-        # The watch must still be long enough to show the polls that change nothing.
-        return min(LONGEST_DELAY, self.ledger.observer.now() - since)
+        quiet_since = max([answered, *(each.time for each in (*changes, *recording.changes))])
+        statements = [*self._first_runs[self._last_write].statements, *observer.statements]
+        polls = self._committed(each for each in statements if each.time > quiet_since)
+        # The time in which nothing has changed counts as a watch of the idle system.
+        await self._watch_idle_if_needed(min(LONGEST_DELAY, observer.now() - quiet_since), polls)
+
+    def _answered(self, write: StudiedCall) -> float:
+        return self._first_runs[write].recording.answered
 
     @spends(Phase.WATCH)
     async def confirm(
         self, writes: Sequence[StudiedCall], calls: Sequence[StudiedCall], send: Repeat
     ) -> None:
-        """Keep the commits that follow each write reliably, and stop comparing other changes."""
+        """Keep the commits that follow each write reliably, and stop comparing other changes.
+
+        Raises NeedsCloserLook.
+        """
         if not self.is_sought:
             return
         await self._watch_idle_if_needed()
         began = self.ledger.observer.now()
         for write in writes:
+            first = write.late
             self._attribute(write, await self._recurring_commits(write, send))
+            self.has_slow_work |= self._shows_slow_job(write, first)
             for committed in await self._changes_in_timed_places(write, send):
-                if not self._is_bookkeeping(committed):
+                if not is_bookkeeping(committed, self._bookkeeping):
                     self.beside_timer[committed.part.table] = write
         strays = list(self._strays(writes))
         for entry, committed in strays:
-            if self._may_be_job(committed, calls):
+            if may_be_job(committed, calls, self.periodic_writes, self._bookkeeping):
                 self.unclaimed.setdefault(committed.part.table, entry)
+        self.has_slow_work |= bool(self.unclaimed)
+        of_reads = (e for each in calls if each not in writes for e in self._late_changes(each))
+        await self._check_brief_watch([*of_reads, *(each for _, each in strays)], writes, send)
         self._ignore_periodic_writes(writes)
         # One request to a mock does not show that its route is periodic.
         parts = {each.part for _, each in strays if each.part.aspect is not Aspect.SENT}
         self.ledger.observer.learn(Timed(parts - _parts_of_writes(writes)))
         self.seconds += self.ledger.observer.now() - began
+
+    async def _check_brief_watch(
+        self, strays: Sequence[CommittedChange], writes: Sequence[StudiedCall], send: Repeat
+    ) -> None:
+        """Raises NeedsCloserLook if a write that was followed briefly may have a job."""
+        if not self._briefly_followed:
+            return
+        # Only a whole window tells the job of such a write from the upkeep of a scheduler.
+        if self.has_slow_work or not all(is_periodic(e, self.periodic_writes) for e in strays):
+            raise NeedsCloserLook
+        for write in (each for each in self._briefly_followed if each in writes):
+            if await self._has_lost_job(write, send):
+                raise NeedsCloserLook
+
+    def _shows_slow_job(self, write: StudiedCall, first: ExpectedCommits) -> bool:
+        """Return whether a job begins late, or the first run had the commits of another write's."""
+        if not write.late.places or write.late.declared:
+            return False
+        began = min((each.time for each in self._late_changes(write)), default=0.0)
+        surplus = (kind for kind in first.commits - write.late.commits if kind.sql)
+        is_slow = began > self._answered(write) + BRIEF_WATCH
+        return is_slow or any(map(write.late.commits.get, surplus))
+
+    def _late_changes(self, entry: StudiedCall) -> list[CommittedChange]:
+        own = self._own_changes(entry) if entry in self._first_runs else ()
+        return [each for each in own if each.is_late]
+
+    def may_have_lost_job(self, write: StudiedCall) -> bool:
+        """Return whether a later write may have left a slow job nothing to do, as by a deletion.
+
+        Such a job still queries its record, which only SQL shows.
+        """
+        later = (each for each in self._first_runs if each.position > write.position)
+        altered = {table for each in later for table, _ in each.change.rows}
+        tables = tables_at(self.ledger.observer.relevance.of(write.change)) & altered
+        recording, _, statements = self._first_runs[write]
+        if any(each.sql for each in statements):
+            in_time = (each for each in statements if each.time > recording.first_read)
+            tables = (tables & self.polled) - named_in(in_time, tables)
+        return bool(tables) and not write.is_writing_get
+
+    async def _has_lost_job(self, write: StudiedCall, send: Repeat) -> bool:
+        if write.late.places or self.is_vouched_for() or not self.may_have_lost_job(write):
+            return False
+        if (stage := await send_from_home(send, write)) is None:
+            return True
+        recording = await self.ledger.after_response(stage.contents, stage.sent)
+        await recording.follow(self.window)
+        return any(e.is_late and not self.periodic_writes.explain(e) for e in recording.changes)
 
     async def finds_further_periodic_writes(
         self,
@@ -223,12 +311,12 @@ class JobFinder:
         writes: Sequence[StudiedCall],
     ) -> bool:
         """Watch the idle system if a trial has an unknown commit, which may be a slow timer's."""
-        if self.idle_watch and not self._has_watched_idle and (earlier := self._fitting_watch()):
-            # The first stack has ended the watch of which this one has made only the beginning.
-            self.periodic_writes, self._has_watched_idle = earlier.periodic_writes, True
         unknown = parts_of(places) - _parts_of_writes(writes) - self._watched
         known = self._committed(each for write in writes for each in write.statements)
-        if not unknown and (self._has_watched_idle or self._committed(statements) <= known):
+        committed = self._committed(statements) - {e for e in self.periodic_writes.idle if e.sql}
+        # Without SQL, the commit of a timer looks like that of a job.
+        is_usual = committed <= known and (not self.idle_watch or all(e.sql for e in committed))
+        if not unknown and (self._has_watched_idle or is_usual):
             return False
         self._watched |= unknown
         return await self.watch_again(writes)
@@ -242,7 +330,8 @@ class JobFinder:
         further = self.periodic_writes.places - earlier
         for write in filter(self._first_runs.__contains__, writes):
             for committed in self._own_changes(write):
-                if self._shares(committed, further) and not self._is_bookkeeping(committed):
+                is_shared = self._shares(committed, further)
+                if is_shared and not is_bookkeeping(committed, self._bookkeeping):
                     self.beside_timer[committed.part.table] = write
         return bool(further)
 
@@ -278,24 +367,25 @@ class JobFinder:
         of_request = (kind for each in own if not each.is_late for kind in each.kinds if kind.sql)
         return {kind.cluster for kind in (*of_request, *write.late.commits)}
 
-    async def _watch_idle_if_needed(self, quiet: float = 0.0) -> None:
+    async def _watch_idle_if_needed(self, quiet: float = 0.0, polls: Collection[Kind] = ()) -> None:
+        """A brief watch leaves the slower timers until one of them spoils a trial."""
         # A run that follows fewer writes may be too short for the timers of an earlier one.
         has_timers = (known := self.earlier_watch()) is not None and known.periodic_writes.places
         if self.idle_watch or not (has_timers or self._late_parts(PeriodicWrites())):
             return
         began, self.needs_closer_look = self.ledger.observer.now(), True
-        is_brief = self._fitting_watch() is None and self.may_watch_briefly()
         if self._fitting_watch() is None:
             self._after_last_write += await self.periodic_writes.watch(
                 self.ledger,
-                LONGEST_PERIOD - BRIEF_WATCH if is_brief else quiet,
+                LONGEST_DELAY if self.is_brief else LONGEST_PERIOD,
+                quiet,
                 is_needless=lambda: self._fitting_watch() is not None,
-                on_change=self.on_slow_work,
             )
+            self.periodic_writes.idle.update(polls)
         if earlier := self._fitting_watch():
             self.periodic_writes = earlier.periodic_writes
         self.idle_watch = IdleWatch(self.periodic_writes, self._late_parts(self.periodic_writes))
-        self._has_watched_idle = not is_brief
+        self._has_watched_idle = not self.is_brief
         self.seconds += self.ledger.observer.now() - began
         for entry in self._first_runs:
             self._attribute(entry, self._first_commits(entry))
@@ -437,13 +527,6 @@ class JobFinder:
             return part in timed and all(map(self.periodic_writes.marks[part.table].match, rows))
         return any(place.is_within(timed) for place in committed.places)
 
-    def _is_bookkeeping(self, committed: CommittedChange) -> bool:
-        bookkeeping = self.ledger.observer.relevance.bookkeeping
-        change = committed.change
-        return all(
-            renews_time(e, change) or bookkeeping.covers(e, change) for e in committed.places
-        )
-
     def _ignore_periodic_writes(self, writes: Sequence[StudiedCall]) -> None:
         periodic, own = self.periodic_writes, _parts_of_writes(writes)
         shared = {each for each in periodic.places & own if each.aspect is Aspect.ADDED}
@@ -466,22 +549,6 @@ class JobFinder:
                 if not self.periodic_writes.explain(committed):
                     yield self._last_write, committed
 
-    def _may_be_job(self, stray: CommittedChange, calls: Sequence[StudiedCall]) -> bool:
-        """Return False for a scheduler's upkeep, which has nothing to do with the calls."""
-        part = stray.part
-        if part.aspect is Aspect.SENT:
-            return True
-        is_polled = stray.kinds and all(
-            e.sql and e in self.periodic_writes.idle for e in stray.kinds
-        )
-        is_renewed = (part.table, part.column) in self.periodic_writes.renewed
-        if is_polled or is_renewed:
-            return False
-        # A job's new rows look like a log, because no call reads them.
-        if part.aspect is not Aspect.ADDED and self._is_bookkeeping(stray):
-            return False
-        return _is_used(part.table, calls) or _copies_from(stray, calls)
-
     def commits_in(self, statements: Sequence[SqlStatement]) -> Counter[str]:
         """Count the texts that have been committed, without those that need no call."""
         kinds = self.ledger.kinds_of(Commits().new_in(statements))
@@ -491,12 +558,11 @@ class JobFinder:
         return set(self.ledger.kinds_of(Commits().new_in(list(statements))))
 
 
-def renews_time(place: Place, change: Change) -> bool:
-    """A time in an empty cell, such as `shipped_at`, gives its record another state."""
-    if not place.row or (place.table, place.column) not in change.stamped:
-        return False
-    before, _ = change.rows[place.table, place.row]
-    return bool(before.get(place.column))
+async def _follow_for(
+    recording: Recording, seconds: float, until: Callable[[], bool] = lambda: False
+) -> None:
+    """Follow a write until some seconds after its response."""
+    await recording.follow(recording.answered + seconds - recording.now(), until)
 
 
 def _has_whole_seconds(recording: Recording) -> bool:
@@ -506,22 +572,3 @@ def _has_whole_seconds(recording: Recording) -> bool:
 
 def _parts_of_writes(writes: Iterable[StudiedCall]) -> set[Place]:
     return parts_of(e for w in writes for e in (*w.change.facts, *w.sent, *w.late.places))
-
-
-def _is_used(table: str, calls: Sequence[StudiedCall]) -> bool:
-    return any(
-        table in call.change.tables or any(mentions(each, [table]) for each in call.statements)
-        for call in calls
-    )
-
-
-def _copies_from(committed: CommittedChange, calls: Sequence[StudiedCall]) -> bool:
-    """Return whether a new row has the key or a text of a row that some call has added."""
-    values: set[str] = set()
-    for change in (call.change for call in calls):
-        values.update(*change.new_ids.values())
-        for row in (row for rows in change.added.values() for row in rows):
-            values.update(cell for cell in row.values() if isinstance(cell, str))
-    values -= {NOW, ""}
-    rows = committed.change.added.get(committed.part.table, ())
-    return any(str(cell) in values for row in rows for cell in row.values())

@@ -25,7 +25,7 @@ class Watched(NamedTuple):
     prompt_calls: Sequence[str] = ()
     """The names of the calls without a job."""
     has_slow_work: bool = False
-    """Whether a job or a timer has come so late that a brief watch may miss it."""
+    """Whether a job has come so late that a brief watch may miss it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,13 +46,10 @@ class KeptWatch:
         watched = self.read()
         return watched.idle if watched else None
 
-    def has_seen_nothing(self) -> bool:
+    def has_no_slow_work(self) -> bool:
+        """Return False also if there is no watch yet."""
         watched = self.read()
-        return watched is not None and not watched.needs_closer_look
-
-    def has_slow_work(self) -> bool:
-        watched = self.read()
-        return watched is not None and watched.has_slow_work
+        return watched is not None and not watched.has_slow_work
 
     def prompt_calls(self) -> Sequence[str]:
         watched = self.read()

@@ -7,8 +7,9 @@ its first run, and nothing else may name a table or call a mock until the watch 
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
+from itertools import takewhile
 
 from planc_runtime.engine.stopwatch import spends
 from planc_runtime.interfaces.sql_statements import SqlStatement
@@ -33,9 +34,10 @@ class LateWorkWatch:
     _sent: Counter[Place] = field(default_factory=Counter)
 
     @spends(Phase.WATCH)
-    async def run(self, is_needless: Callable[[], bool] = lambda: False) -> None:
-        """Raises NeedsCloserLook. `is_needless` tells whether another stack has seen nothing."""
+    async def run(self) -> None:
+        """Raises NeedsCloserLook."""
         session, observer = self.session, self.session.ledger.observer
+        is_needless = session.job_finder.is_vouched_for
         if not (writes := session.job_finder.hurried) or is_needless():
             return
         assert observer.watch is not None
@@ -44,12 +46,15 @@ class LateWorkWatch:
         # Each restore clears the record of statements, but a hold is offered all of them.
         hold = await observer.watch.hold(self._note)
         try:
-            for write in reversed(writes):
+            first, *others = writes
+            for write in takewhile(lambda _: not is_needless(), reversed(others)):
                 await self._repeat(write)
-            end = max(observer.now() + JOB_WINDOW, max(writes.values()) + LONGEST_DELAY)
+                if session.job_finder.may_have_lost_job(write):
+                    await self._watch_until(observer.now() + JOB_WINDOW)
+            await self._repeat(first)
             before = await observer.databases.read()
-            while observer.now() < end and self._is_quiet() and not is_needless():  # noqa: ASYNC110
-                await asyncio.sleep(min(POLL_WITHOUT_COMMITS, end - observer.now()))
+            end = max(observer.now() + JOB_WINDOW, max(writes.values()) + LONGEST_DELAY)
+            await self._watch_until(end)
             change = change_between(before, await observer.databases.read())
         except RestoreFailed:
             raise NeedsCloserLook from None
@@ -59,6 +64,11 @@ class LateWorkWatch:
             raise NeedsCloserLook
         await session.finish()
         session.job_finder.seconds += observer.now() - began
+
+    async def _watch_until(self, end: float) -> None:
+        now, is_needless = self.session.ledger.observer.now, self.session.job_finder.is_vouched_for
+        while now() < end and self._is_quiet() and not is_needless():  # noqa: ASYNC110
+            await asyncio.sleep(min(POLL_WITHOUT_COMMITS, end - now()))
 
     def _note(self, statement: SqlStatement) -> bool:
         if self._uses_tables(statement):
@@ -80,6 +90,12 @@ class LateWorkWatch:
         connections = {each.connection for each in own if kinds_of([each]) & known}
         return kinds_of(e for e in own if e.changes or e.connection not in connections) - known
 
+    def _other_commits(self, own: Sequence[SqlStatement], write: StudiedCall) -> Counter[Kind]:
+        """On SQLite, a job that finds no record is silent. So a first run with more is a sign."""
+        kinds_of = self.session.ledger.kinds_of
+        first, now = (kinds_of(e for e in run if e.changes) for run in (write.statements, own))
+        return (first - now) + (now - first)
+
     async def _repeat(self, write: StudiedCall) -> None:
         session, ledger = self.session, self.session.ledger
         observer = ledger.observer
@@ -92,7 +108,8 @@ class LateWorkWatch:
         own = [each for each in self._statements if began <= each.time <= answered]
         self._statements = [each for each in self._statements if each not in own]
         self._sent = observer.effects.count()
-        further_sql = self._further_statements(own, write)
+        compare = self._further_statements if any(e.sql for e in own) else self._other_commits
+        further_sql = compare(own, write)
         further_requests = self._sent - stage.sent - write.sent
         if has_late_request or further_sql or further_requests or not is_acknowledged:
             raise NeedsCloserLook

@@ -112,7 +112,8 @@ class Recording:
         self._commits = Commits()
         self._unread: list[SqlStatement] = []
         self._sent, self._sent_by_workers = sent, ledger.observer.effects.of_workers.copy()
-        self.began = ledger.observer.now()
+        self.now = ledger.observer.now
+        self.began = self.now()
         self.answered = math.inf
         self.first_read = math.inf
         """The end of the first read after the response."""
@@ -125,7 +126,7 @@ class Recording:
         """The columns that have got the present time, each with its table."""
 
     async def follow(self, seconds: float, until: Callable[[], bool] = lambda: False) -> None:
-        now = self._observer.now
+        now = self.now
         end, last_read = now() + seconds, now()
         hold = await self._hold_next_commit()
         try:

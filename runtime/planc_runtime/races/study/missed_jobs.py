@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 from planc_runtime.races.record.calls import StudiedCall
 from planc_runtime.races.record.changes import Aspect, parts_of
+from planc_runtime.races.record.sql_traces import mentions
 from planc_runtime.races.study.job_finder import JobFinder, Repeat, send_from_home
 from planc_runtime.races.study.ledger import CommittedChange
 from planc_vocabulary.overlaps import JOB_WINDOW
@@ -33,6 +34,21 @@ class MissedJobs:
             if clusters := clusters - self.job_finder.clusters_at_work(write):
                 found[write] = clusters
         return found
+
+    def without_sign(self, calls: Sequence[StudiedCall], tables: Collection[str]) -> set[str]:
+        """Return the clusters that were at work in time, and have done nothing new in the trials.
+
+        The trials have sent each write many times, so a worker that missed one has got it since.
+        """
+        ledger, periodic = self.job_finder.ledger, self.job_finder.periodic_writes
+        routes = {*periodic.places, *(each for call in calls for each in call.sent)}
+        if not ledger.observer.effects.used_routes <= routes:
+            return set()
+        known = ledger.kinds_of(each for call in calls for each in call.statements).keys()
+        known |= periodic.idle | self.job_finder.polls
+        on_tables = (each for each in ledger.observer.distinct_statements if mentions(each, tables))
+        new = (kind for kind in ledger.kinds_of(on_tables) if not (kind.sql and kind in known))
+        return {kind.cluster for kind in known} - {kind.cluster for kind in new}
 
     async def find(self, writes: Sequence[StudiedCall], uncalled: Iterable[str]) -> None:
         """Send the writes again that are in doubt."""

@@ -52,18 +52,18 @@ class PeriodicWrites:
     async def watch(
         self,
         ledger: Ledger,
+        period: float = LONGEST_PERIOD,
         quiet: float = 0.0,
         is_needless: Callable[[], bool] = lambda: False,
-        on_change: Callable[[], None] = lambda: None,
     ) -> list[CommittedChange]:
         """Learn from the idle system, and return the changes that did not recur.
 
-        `quiet` is the time for which nothing has changed already.
+        It finds each timer with at most some `period`. `quiet` is the time for which nothing has
+        changed already.
         """
         recording = await ledger.from_now()
-        await recording.follow(LONGEST_PERIOD - quiet, until=is_needless)
+        await recording.follow(period - quiet, until=is_needless)
         if recording.changes:
-            on_change()
             await recording.follow(quiet, until=is_needless)
         first = list(recording.changes)
 

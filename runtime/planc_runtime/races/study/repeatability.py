@@ -27,7 +27,7 @@ async def repeatable_run(runner: Runner, entry: StudiedCall) -> StagedRun | None
     if restored is not None:
         entry.repeated_tables = frozenset(restored.change.tables)
         missing -= _columns(relevance.of(restored.change))
-        if not missing:
+        if missing <= runner.only_in_first_run[entry]:
             return restored
     session, fresh = runner.session, await _on_fresh_records(runner, entry)
     is_whole = fresh and missing <= _columns(relevance.of(fresh.change))
@@ -40,6 +40,7 @@ async def repeatable_run(runner: Runner, entry: StudiedCall) -> StagedRun | None
             session.with_first_ids ^= {entry.works_at}
     # The first run of all may have done more than any later one, such as filling a table on demand.
     if fresh is None or (restored and missing.isdisjoint(_columns(relevance.of(fresh.change)))):
+        runner.only_in_first_run[entry] |= missing if restored and fresh else set()
         return restored
     entry.needs_fresh_records = True
     if session.may_start_over() and not restored:

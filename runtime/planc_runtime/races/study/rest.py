@@ -55,6 +55,8 @@ class Rest:
         lacking = self._shape(Effect(write.change, write.sent)) - shape
         # Their commits tell whether they are still to come. An upsert may update, and add no row.
         lacking -= self.job_finder.parts_with_own_sql(write)
+        if observer.statements and not (lacking or seconds):
+            return contents  # Each commit of the first run has come.
         recording = await ledger.after_response(contents, observer.effects.count())
 
         def present() -> _Shape:

@@ -1,5 +1,6 @@
 """Runs of calls from a prepared state, one after the other. The trials are compared with these."""
 
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import groupby
@@ -9,6 +10,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.races.judge.knowledge import Knowledge
 from planc_runtime.races.record.answers import is_refusal, is_served, values_in
 from planc_runtime.races.record.calls import Start, StudiedCall, Write
+from planc_runtime.races.record.changes import Aspect
 from planc_runtime.races.record.facts import Revealed
 from planc_runtime.races.record.jobs import LATE_WAIT
 from planc_runtime.races.record.runs import View, Violation
@@ -35,6 +37,10 @@ class Runner:
     invariants: Invariants
     is_patient: bool = False
     """Whether a run waits longer for late work, so that an alarm does not rest on haste."""
+    only_in_first_run: dict[StudiedCall, set[tuple[Aspect, str, str]]] = field(
+        default_factory=lambda: defaultdict(set)
+    )
+    """The columns that a write has changed neither after a restore nor on fresh records."""
     _shared: dict[tuple[Start, Write], StagedRun] = field(default_factory=dict)
 
     @property
@@ -145,8 +151,24 @@ class Runner:
         started = [entry for entry, reply in calls if not is_refusal(reply)] or entries
         # A worker that was held may have missed a notification, so a job awaits its next poll.
         may_miss_job = has_held_worker and sum(bool(each.late.places) for each in started) > 1
+        if not (any(map(is_served, replies)) or await self._may_have_job(stage, started, ended)):
+            started = []
         contents = await self._settled(stage, started, ended, LONGEST_DELAY * may_miss_job)
         return self._run(stage, writes, replies, contents)
+
+    async def _may_have_job(
+        self, stage: Stage, writes: Sequence[StudiedCall], ended: Collection[str]
+    ) -> bool:
+        """Return False if some failed writes have stored nothing that their jobs could work on.
+
+        A job that was queued all the same finds no record, and shows that as soon as it begins.
+        """
+        jobs = [each for each in writes if each.late.places]
+        if self.is_patient or not (jobs and all(each.at_response.facts for each in jobs)):
+            return True
+        await self.observer.await_commits(ended)
+        contents = await self.observer.settle(_PATIENCE)
+        return bool(self.observer.changed(change_between(stage.contents, contents), stage.sent))
 
     async def later(self, run: StagedRun) -> StagedRun:
         """Read the tables of the latest run again, when a worker has had time to repair them."""
@@ -158,13 +180,15 @@ class Runner:
     async def reread(self, run: StagedRun) -> StagedRun:
         present = self._run(run.stage, (), (), await self.observer.databases.read())
         change, tables = present.change, present.tables
-        return replace(run, change=change, sent=present.sent, tables=tables, end=present.end)
+        run = replace(run, sent=present.sent, with_several_keys=present.with_several_keys)
+        return replace(run, change=change, tables=tables, end=present.end)
 
     def _run(
         self, stage: Stage, writes: Sequence[Write], replies: Sequence[Reply], contents: Contents
     ) -> StagedRun:
         observer = self.observer
         commits = self.session.job_finder.commits_in(observer.statements)
+        keys = observer.effects.keys() - stage.keys
         return StagedRun(
             stage.start,
             writes,
@@ -175,6 +199,7 @@ class Runner:
             tuple(observer.statements),
             began=observer.now(),
             answered=observer.now(),
+            with_several_keys=frozenset(route for route, count in keys.items() if count > 1),
             stage=stage,
             end=self.session.state_with(contents),
         )
@@ -188,7 +213,8 @@ class Runner:
     ) -> Contents:
         """Return the tables once the jobs of some writes are done, or at their limit."""
         if jobs := [write.late for write in writes if write.late.places]:
-            limit, ledger = max(limit, *(each.limit for each in jobs)), self.session.ledger
+            declared = (each.declared for each in jobs if self.is_patient)
+            limit, ledger = max(limit, *declared, *(e.limit for e in jobs)), self.session.ledger
             contents = (
                 await await_jobs(ledger, jobs, before.contents, before.sent, limit)
             ).contents

@@ -132,7 +132,7 @@ class RaceSession:
         try:
             await self._run()
         except StepFailed:
-            self.job_finder.look_closer()  # The step may need what a job adds to an answer.
+            self.job_finder.await_slow_jobs()  # The step may need what a job adds to an answer.
             raise
 
     async def _run(self) -> None:
@@ -205,7 +205,7 @@ class RaceSession:
             await self._go_to_limit(stage)
         self._observer.clear()
         self.has_left_end = True
-        stage.with_cookies = self._sender.with_cookies()
+        stage.with_cookies, stage.keys = self._sender.with_cookies(), self._observer.effects.keys()
         return stage
 
     def state_with(self, contents: Contents) -> State:
@@ -293,7 +293,7 @@ class RaceSession:
         await self._sender.log_in(call)
         await self._observe(entry, await self._remember(position), self.quiet)
         if not is_served(entry.reply):
-            self.job_finder.look_closer()  # The call may need the job of an earlier write.
+            self.job_finder.await_slow_jobs()  # The call may need the job of an earlier write.
         if is_broken(entry.reply) and (self._before_slow_work or self.has_incidents):
             self._must_work_in_order.add(entry)
         elif is_refusal(entry.reply) and self._before_slow_work and self.may_restore:

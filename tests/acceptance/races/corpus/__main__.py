@@ -7,7 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from . import negations, store
+from . import negations, store, yields
 
 
 def judge(words: list[str], *, accepts: bool) -> int:
@@ -38,6 +38,7 @@ def main() -> int:
     judging.add_argument("words", nargs="*", help="only the records whose names have these")
     judging.add_argument("--accept", action="store_true", help="store the new results")
     commands.add_parser("record", help="run the live tests; further arguments go to pytest")
+    commands.add_parser("yield", help="count what each kind of trial has found and has cost")
     negating = commands.add_parser("negate", help="count the negated conditions that tests notice")
     negating.add_argument("--seed", type=int, required=True)
     negating.add_argument("--count", type=int, default=30)
@@ -45,6 +46,9 @@ def main() -> int:
     if options.command == "record":
         return record(others)
     parser.parse_args()
+    if options.command == "yield":
+        print(*yields.lines(), sep="\n")
+        return 0
     if options.command == "negate":
         return negations.measure(options.seed, options.count)
     return judge(options.words, accepts=options.accept)

@@ -13,7 +13,7 @@ from planc_runtime.races.judge.alarms import Alarm
 from planc_runtime.races.judge.conclusion import Conclusion
 from planc_runtime.races.judge.stack_judge import LackingEvidence
 from planc_runtime.races.recheck import conclusion_of
-from planc_runtime.races.record.stored_trials import read_blocks
+from planc_runtime.races.record.stored_trials import BlockRecord, read_blocks
 from planc_runtime.races.record.trials import Ending
 
 FOLDER = Path(__file__).with_name("trials")
@@ -38,10 +38,14 @@ def store(name: str, trials: str) -> None:
     results_file(name).write_text(results_text(name))
 
 
+def blocks(name: str) -> list[BlockRecord]:
+    with lzma.open(FOLDER / f"{name}{_SUFFIX}", "rt", newline="\n") as file:
+        return read_blocks(file)
+
+
 def conclusions(name: str) -> list[Conclusion]:
     """Raises LackingEvidence."""
-    with lzma.open(FOLDER / f"{name}{_SUFFIX}", "rt", newline="\n") as file:
-        return [conclusion_of(each) for each in read_blocks(file)]
+    return list(map(conclusion_of, blocks(name)))
 
 
 def results_text(name: str) -> str:
