@@ -171,6 +171,11 @@ class RunReport:
         """The reason why nothing ran, or an empty string."""
         return self.extent.because if self.extent else ""
 
+    @property
+    def was_interrupted(self) -> bool:
+        """Whether the last run ended early, which it may do after each scenario has a verdict."""
+        return self.extent is not None and self.extent.unfinished_job is not None
+
     @cached_property
     def scenarios(self) -> tuple[ScenarioReport, ...]:
         return tuple(scenario for plan in self.current for scenario in plan.scenarios)

@@ -26,7 +26,7 @@ from planc_runtime.report.operation_columns import (
 )
 from planc_runtime.results.reported_stories import stories_of
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
-from planc_runtime.results.times_of_interest import failed_at, focus_of, shown_at
+from planc_runtime.results.times_of_interest import failed_at, focus_of, further_stack_of, shown_at
 from planc_vocabulary.result_kinds import OFFENDERS
 lazy from planc_runtime.report.node_messages import read_messages
 
@@ -91,7 +91,8 @@ def timeline_data(
 
 def _moments_of_findings(scenario: ScenarioReport, length: float) -> Iterator[dict[str, Any]]:
     for finding in scenario.findings:
-        if (at := shown_at(finding.reported, length)) is not None:
+        stack = further_stack_of(finding.reported)
+        if (at := stack.at if stack else shown_at(finding.reported, length)) is not None:
             witness = finding.reported.story.witness
             indices = (
                 {witness.sent: witness.index, witness.read_at: witness.read_index}
@@ -105,6 +106,7 @@ def _moments_of_findings(scenario: ScenarioReport, length: float) -> Iterator[di
                 "line": finding.line,
                 "finding": finding.id,
                 "operation": indices.get(at),
+                **({"stack": stack.folder} if stack else {}),
             }
 
 

@@ -28,7 +28,7 @@ from planc_runtime.results.manifest import line_number
 from planc_runtime.results.part_verdicts import PartResult, part_results
 from planc_runtime.results.reported_stories import ReportedStory, stories_of
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
-from planc_runtime.results.times_of_interest import shown_at
+from planc_runtime.results.times_of_interest import FurtherStack, further_stack_of, shown_at
 from planc_vocabulary.output_terms import explain_terms
 from planc_vocabulary.result_kinds import ResultKind
 lazy from planc_runtime.report.conflict_diagram import first_conflict
@@ -77,6 +77,8 @@ class FindingView:
     """Its id, unless an earlier scenario of the page has the finding too."""
     at: float | None
     """Its time on the timeline, if it has one there."""
+    stack: FurtherStack | None
+    stack_logs: Sequence[Link]
 
 
 @dataclass(frozen=True)
@@ -135,9 +137,13 @@ class ScenarioView:
 
     def finding_of(self, expectation: ExpectationSummary) -> FindingView | None:
         for each in self.findings:
-            if any(check is expectation for check in each.finding.reported.checks):
+            if any(result is expectation for result in each.finding.reported.results):
                 return each
         return None
+
+    @property
+    def rows_of_findings(self) -> int:
+        return sum(len(each.finding.reported.results) for each in self.findings)
 
     def draws_race(self, expectation: ExpectationSummary) -> bool:
         """Return whether a result is a race whose picture is at the top of the scenario."""
@@ -262,6 +268,8 @@ def _scenario(
                 each,
                 each.id if firsts[each.id] == scenario.name else f"{each.id}-{anchor}",
                 shown_at(each.reported, scenario_events.length) if has_timeline else None,
+                stack := further_stack_of(each.reported),
+                _stack_logs(plan, scenario, stack) if stack else (),
             )
             for each in scenario.findings
         ],
@@ -384,6 +392,12 @@ def _log(plan: PlanReport, scenario: ScenarioReport, log: str) -> Link | None:
     if not log or not inside or not path.is_file():
         return None
     return Link("log", _href(plan.folder, path))
+
+
+def _stack_logs(plan: PlanReport, scenario: ScenarioReport, stack: FurtherStack) -> list[Link]:
+    files = filter(_has_content, sorted((scenario.folder / stack.folder).glob("*.log")))
+    names = (f"{stack.folder}/{each.name}" for each in files)
+    return [Link(name, log.href) for name in names if (log := _log(plan, scenario, name))]
 
 
 def _existing_file_links(base: Path, folder: Path, files: Sequence[tuple[str, str]]) -> list[Link]:

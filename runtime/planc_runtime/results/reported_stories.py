@@ -37,6 +37,11 @@ class ReportedStory:
         return [each.rounds[0] for each in (self, *self.also)]
 
     @property
+    def results(self) -> list[ExpectationSummary]:
+        """All that have seen the violation, each of which is a row of the report's table."""
+        return [*each.rounds for each in (self, *self.also)]
+
+    @property
     def worst(self) -> ExpectationSummary:
         """The one of `checks` that shows the most damage."""
         return min(self.checks, key=lambda each: damage_of(each).rank)

@@ -1,10 +1,30 @@
 """The times of a run that a reader looks at first, around which its logs and messages are kept."""
 
+from typing import NamedTuple
+
 from planc_runtime.results.reported_stories import ReportedStory, stories_of
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.result_kinds import DIFFERENCES, VIOLATED_AT, ResultKind
 lazy from planc_runtime.interfaces.message_selection import Focus
 lazy from planc_runtime.results.story_builder import period_of
+
+FURTHER_STACK = "further_stack"
+"""The key of a `FurtherStack` in the data of a race."""
+
+
+class FurtherStack(NamedTuple):
+    """Where a race showed, if the run's own nodes have not seen it."""
+
+    folder: str
+    """That of its logs, in the scenario's folder."""
+    at: float
+    """The seconds since its own start."""
+
+
+def further_stack_of(reported: ReportedStory) -> FurtherStack | None:
+    failure = reported.rounds[0]
+    stored = failure.data.get(FURTHER_STACK)
+    return FurtherStack(*stored) if stored and failure.run is None else None
 
 
 def failed_at(summary: ScenarioSummary, length: float) -> float | None:

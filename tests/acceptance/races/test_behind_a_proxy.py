@@ -86,7 +86,7 @@ def test_one_ticket_for_two_people_is_undecided_and_a_stale_read_after_an_error_
 
     [advisory] = (each for each in summary.remarks if each.startswith("advisory"))
     assert summary.verdict == "inconclusive"
-    assert "both succeed, but only one is stored" in summary.because
+    assert "both succeed, but only one is stored in tickets" in summary.because
     assert '`allow wrong-answer by kiosk.admit in "tickets" "REASON"`' in summary.because
     assert "`isolate till`, it gets an error, and kiosk.label then" in advisory
 

@@ -13,7 +13,9 @@ from planc_runtime.races.explain.remedies import remedy_for
 from planc_runtime.races.explain.results import results_of
 from planc_runtime.races.explain.statement_order import Role, short_steps, whole_steps
 from planc_runtime.races.record.changes import Aspect, Change, Place
+from planc_runtime.races.record.flow_requests import FlowReply, FlowRequest
 from planc_runtime.races.record.sql_traces import mentions
+from planc_runtime.results.times_of_interest import FURTHER_STACK
 from planc_vocabulary.overlaps import Harm
 
 from .corpus import store
@@ -100,6 +102,56 @@ def test_a_form_that_has_not_reached_its_write_says_so():
     assert added == {f"{alarm.calls[1]} has stopped at this request, which is its first"}
 
 
+def test_a_flow_that_sends_no_write_in_series_is_not_called_refused():
+    alarm = alarm_of(f"{BUG}limits_and_duplicates_cancel_ship")
+
+    def as_flows(run, silent=None):
+        sent = ([] if lane == silent else [FlowRequest("post", ())] for lane in (0, 1))
+        return replace(run, replies=list(map(FlowReply.of, run.replies, sent, strict=True)))
+
+    def in_series(*silent):
+        runs = zip(alarm.references.items(), silent, strict=True)
+        references = {name: as_flows(run, lane) for (name, run), lane in runs}
+        flows = replace(alarm, run=as_flows(alarm.run), references=references)
+        return headline(flows).partition("in series the second ")[2]
+
+    assert in_series(None, None) == "is refused"
+    assert in_series(1, 0) == "stops before it sends its write"
+    assert in_series(1, None) == "is refused or stops before it sends its write"
+
+
+def test_own_columns_are_a_remedy_only_if_one_call_does_not_change_the_lost_one():
+    alarm = alarm_of(f"{BUG}effects_and_half_writes_mutex")
+    first, second = alarm.run.writes
+    other = second._replace(entry=replace(second.entry, change=Change()))
+
+    assert remedy_for(alarm) == "read the row with FOR UPDATE"
+    assert "own columns" in remedy_for(
+        replace(alarm, run=replace(alarm.run, writes=[first, other]))
+    )
+
+
+def test_the_held_call_overtakes_nothing():
+    alarm = alarm_of(f"{BUG}effects_and_half_writes_mutex")
+    held = next(each for lane, each in alarm.order if lane == 1)
+
+    roles = {each.role for each in short_steps(replace(alarm, held=held))}
+
+    assert Role.OVERTAKING_WRITE not in roles
+
+
+def test_a_call_that_is_not_stored_names_the_table_that_only_the_other_has_changed():
+    alarm = alarm_of(f"{BUG}effects_and_half_writes_mutex")
+    write = next(each for _, each in alarm.order if each.changes)
+    order = [*alarm.order, (0, replace(write, sql="insert into votes values (1)"))]
+    places = [*alarm.places, Place(Aspect.ADDED, "votes")]
+
+    alarm = replace(alarm, kind=Harm.WRONG_ANSWER, order=order, places=places)
+
+    assert headline(alarm).endswith("only one is stored in votes")
+    assert target(alarm).endswith('in "votes"')
+
+
 def test_a_durable_commit_is_no_remedy_for_a_write_whose_commit_has_lasted():
     alarm = alarm_of("an_incident_that_breaks_the_job_of_another_write_fails")
     stored = alarm_of(f"{BUG}effects_and_half_writes_mutex").run.change
@@ -117,9 +169,11 @@ def test_the_trials_left_out_are_those_of_the_table():
     *_, (_, claim, _) = results_of(conclusion)
     table = Counter(each["result"] for each in claim.verdict.data["trial_list"])
 
-    counts = re.findall(r"left out: (\d+) of (\d+) trials", "\n".join(claim.verdict.remarks))
+    counts = re.findall(r"tries (\d+) of (\d+) trials", "\n".join(claim.verdict.remarks))
 
     assert counts == [(str(table["left out"]), str(table.total()))]
+    needless = f"not needed: {table['not needed']} of {table.total()} trials"
+    assert any(each.startswith(needless) for each in claim.verdict.remarks)
 
 
 def test_a_finding_has_a_time_on_the_timeline_or_names_the_logs_of_its_stack():
@@ -129,7 +183,7 @@ def test_a_finding_has_a_time_on_the_timeline_or_names_the_logs_of_its_stack():
     races = (each.claim.verdict.data for each in results_of(conclusion))
 
     places = {
-        ("violated_at" in data, "stack-2/" in "".join(data["other_evidence"]))
+        ("violated_at" in data, "stack-2" in data.get(FURTHER_STACK, ()))
         for data in races
         if "roles" in data
     }

@@ -22,6 +22,8 @@ from planc_runtime.report import assemble
 from planc_runtime.report.regressions import MIN_RUNS
 from planc_runtime.report.trend_store import RECENT
 from planc_runtime.results.summary import ExpectationSummary, NodeSummary
+from planc_runtime.results.times_of_interest import FURTHER_STACK
+from planc_vocabulary.result_kinds import VIOLATED_AT
 from planc_vocabulary.rolled_back import FileChange, RolledBack
 from support import launch
 
@@ -236,6 +238,35 @@ def test_the_timeline_marks_each_finding_and_leads_to_its_log(page: Any, found: 
         sync_api.expect(plot).to_be_in_viewport()
 
 
+def test_each_race_has_a_label_and_leads_to_its_own_logs(page: Any, tmp_path: Path) -> None:
+    results = [race("users", harm="lost-update"), race("orders"), race("carts")]
+    results[0].data[FURTHER_STACK] = ["stack-2", 5.0]
+    results[1].data[VIOLATED_AT] = results[2].data[VIOLATED_AT] = 5.0
+    scenario = summary(**failed(expectations=results, nodes=[NodeSummary(name="n1", log="n1.log")]))
+    folder = tmp_path / scenario.plan / "scenarios" / scenario.test
+    scenario.write(folder)
+    (folder / "stack-2").mkdir()
+    (folder / "stack-2/web.log").write_text("boom\n")
+    (folder / "n1.log").write_text("long " * 60 + "\n")
+    assemble(tmp_path)
+
+    page.goto((tmp_path / scenario.plan / "index.html").as_uri())
+
+    plot = page.locator(".plot")
+    sync_api.expect(plot.locator("text.finding")).to_have_count(3)
+    assert len({each.bounding_box()["y"] for each in plot.locator("text.finding").all()}) == 3
+    assert page.locator("canvas.overview").count() == 0
+    assert "stack-2, whose time" in page.locator(".inspector").inner_text()
+    link = page.locator(".logs").get_by_role("link", name="stack-2/web.log")
+    assert link.evaluate("link => link.href") == (folder / "stack-2/web.log").as_uri()
+    line = page.locator(".logs .line")
+    assert not line.is_visible()
+    plot.press("Escape")
+    sync_api.expect(line).to_be_visible()
+    assert page.locator(".logs .lines").evaluate("box => box.scrollWidth == box.clientWidth")
+    assert line.bounding_box()["height"] > 30
+
+
 def test_a_key_steps_while_the_list_of_nodes_has_the_focus(page: Any, found: Path) -> None:
     open_page(page, found)
     nodes, before = page.get_by_label("logs of which node"), pinned_time(page)
@@ -257,7 +288,7 @@ def test_a_verdict_without_a_finding_gives_its_reason(
     page.set_viewport_size(PHONE)
     page.goto((tmp_path / "index.html").as_uri())
     reason, *rest = because.splitlines()
-    assert page.locator("h1").inner_text() == f"1 {verdict}"
+    assert page.locator("h1").inner_text() == f"Scenarios: 1 {verdict}"
     sync_api.expect(page.get_by_text(reason)).to_be_in_viewport()
 
     page.get_by_role("link", name="an acknowledged write is never lost").click()
@@ -284,7 +315,7 @@ def test_a_page_lists_every_trial_and_the_evidence_of_each_advisory(page: Any, t
     assemble(tmp_path)
     page.goto((tmp_path / scenario.plan / "index.html").as_uri())
 
-    page.get_by_text("advisory: 1; no difference: 2").click()
+    page.get_by_text("3 trials in all: 1 advisory; 2 no difference").click()
     page.get_by_text("Advisory: a cart stays").click()
 
     rows = page.locator(".trials tbody tr").all_inner_texts()

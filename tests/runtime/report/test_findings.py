@@ -108,6 +108,19 @@ def test_races_with_one_cause_are_one_finding_that_hides_none(causes: list[str |
         assert all(each.line in text and each.data["xfails"][0] in text for each in checks)
 
 
+def test_the_failed_rows_name_their_findings(leave: Leave, reports: Path) -> None:
+    results = races(3)
+    results[0].data[CAUSE] = results[1].data[CAUSE] = "one"
+    leave(**failed(expectations=results))
+    assemble(reports)
+
+    page = html.parse(reports / "consensus/first/index.html")
+
+    assert "Of the 3 failed rows, 3 show the 2 findings above" in page.xpath("string(//main)")
+    links = page.xpath("//td[@data-label='measured']/a/@href")
+    assert (len(links), len(set(links))) == (3, 2)
+
+
 @pytest.mark.parametrize("verdict", ["xfailed", "inconclusive", "error"])
 def test_a_failure_that_the_verdict_does_not_rest_on_is_no_finding(verdict: str) -> None:
     assert findings_of(summary(**failed(expectations=MIXED, verdict=verdict))) == []

@@ -10,8 +10,10 @@ from lxml import etree, html
 from planc_runtime.report import assemble
 from planc_runtime.report.__main__ import main
 from planc_runtime.results.manifest import (
+    Job,
     OmittedScenario,
     begin_run,
+    record_job,
     record_not_started,
     record_omitted,
 )
@@ -35,7 +37,7 @@ def test_other_plans_are_no_part_of_a_run(leave: Leave, reports: Path) -> None:
     leave(plan="shop/till")
     assemble(reports)
 
-    assert headline(reports) == "1 passed"
+    assert headline(reports) == "scenarios: 1 passed"
     output = (reports / "summary.md").read_text()
     assert output.startswith("## planc: 1 passed\n")
     assert "failed" not in output
@@ -57,7 +59,7 @@ def test_what_was_left_out_did_not_run(leave: Leave, reports: Path) -> None:
     )
     assemble(reports)
 
-    assert headline(reports) == "1 passed, 1 not selected"
+    assert headline(reports) == "scenarios: 1 passed, 1 not selected"
     assert "### Did not run\n\n- till\\.plan:9" in (reports / "summary.md").read_text()
     [missed] = summary(reports)["did_not_run"]
     assert (missed["line"], missed["title"]) == ("till.plan:9", "the <b>sum</b> is right")
@@ -84,7 +86,7 @@ def test_a_run_that_did_not_start_leaves_no_pass(leave: Leave, reports: Path) ->
     begin_run(reports, ["shop/till"])
     leave(plan="shop/till")
     assemble(reports)
-    assert headline(reports) == "1 passed"
+    assert headline(reports) == "scenarios: 1 passed"
 
 
 def test_runs_with_planted_bugs_are_runs_of_their_own(leave: Leave, reports: Path) -> None:
@@ -93,7 +95,7 @@ def test_runs_with_planted_bugs_are_runs_of_their_own(leave: Leave, reports: Pat
     leave(plan="shop/till")
     assemble(reports)
 
-    assert headline(reports) == "1 passed"
+    assert headline(reports) == "scenarios: 1 passed"
 
 
 def test_a_scenario_that_was_not_reached_is_listed_and_does_not_pass(
@@ -125,3 +127,23 @@ def test_a_scenario_that_was_not_reached_is_listed_and_does_not_pass(
         ["critical", "1", "passed"],
         ["low", "1", "did"],
     ]
+
+
+def test_the_index_says_whether_the_run_was_interrupted(leave: Leave, reports: Path) -> None:
+    job = Job(
+        conditions={},
+        selection={},
+        backend_chosen=False,
+        plans={},
+        tests="",
+        reports="",
+        scenarios=[],
+        status=2,
+    )
+    begin_run(reports, ["shop/till"])
+    leave(plan="shop/till", verdict="failed")
+
+    for is_finished in (False, True):
+        record_job(reports, job, "{}", is_finished=is_finished)
+        assemble(reports)
+        assert ("The run was interrupted" in (reports / "index.html").read_text()) != is_finished

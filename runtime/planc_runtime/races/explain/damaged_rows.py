@@ -8,9 +8,11 @@ from typing import Any, NamedTuple
 from planc_runtime.databases.contents import Row
 from planc_runtime.plan.values.excerpts import excerpt
 from planc_runtime.races.judge.alarms import Alarm
+from planc_runtime.races.judge.causes import in_lane
 from planc_runtime.races.record.cells import as_stored
 from planc_runtime.races.record.changes import Aspect, Place, amount_at
 from planc_runtime.races.record.runs import Run
+from planc_runtime.races.record.sql_traces import named_in
 from planc_vocabulary.overlaps import Harm
 from planc_vocabulary.phrases import plural, shorten
 
@@ -37,6 +39,9 @@ def worst_first(alarm: Alarm) -> list[Place]:
 
     The other harms are named after their first place, which therefore stays first.
     """
+    if alarm.kind is Harm.WRONG_ANSWER:
+        tables = changed_by_one(alarm)
+        return sorted(alarm.places, key=lambda each: each.table not in tables)
     if alarm.kind not in (Harm.NOT_SERIAL, Harm.BOTH_SUCCEED):
         return list(alarm.places)
     runs = (alarm.run, *alarm.references.values())
@@ -46,6 +51,14 @@ def worst_first(alarm: Alarm) -> list[Place]:
         return is_cell, is_cell and any(amount_at(place, each.change.facts) for each in runs)
 
     return sorted(alarm.places, key=rank)
+
+
+def changed_by_one(alarm: Alarm) -> list[str]:
+    """Return the alarm's tables that only one call has changed, unlike a counter of visits."""
+    first, second = (
+        named_in((e for _, e in in_lane(alarm, lane) if e.changes), alarm.tables) for lane in (0, 1)
+    )
+    return [each for each in alarm.tables if each in first ^ second]
 
 
 def damaged_rows(alarm: Alarm, *, most: int) -> Iterator[DamagedRow]:

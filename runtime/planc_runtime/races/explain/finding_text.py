@@ -6,14 +6,16 @@ from math import inf
 
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.history.operation_kinds import STOPPED_AT
+from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.values.excerpts import excerpt
-from planc_runtime.races.explain.damaged_rows import damaged_rows, worst_first
+from planc_runtime.races.explain.damaged_rows import changed_by_one, damaged_rows, worst_first
 from planc_runtime.races.explain.remedies import has_lost_job, outlives_deletion, remedy_for
 from planc_runtime.races.explain.statement_order import in_one_column
 from planc_runtime.races.judge.alarms import Advisory, Alarm, Excuse
 from planc_runtime.races.judge.case import LONGEST_REPAIR
 from planc_runtime.races.record.answers import in_order
 from planc_runtime.races.record.changes import Aspect, Place
+from planc_runtime.races.record.flow_requests import requests_of
 from planc_runtime.races.record.runs import Violation
 from planc_runtime.races.record.trials import Method
 from planc_vocabulary.overlaps import ADVISORY, BOOKKEEPING, Harm, Incident
@@ -100,7 +102,7 @@ def _consequence(alarm: Alarm) -> str:
         case Harm.DOUBLE_EFFECT:
             return f"{place} gets more requests than in series"
         case Harm.BOTH_SUCCEED:
-            return f"both succeed and change {place}, although in series the second is refused"
+            return f"both succeed and change {place}, although in series {_second_in_series(alarm)}"
         case Harm.NOT_SERIAL if alarm.discrepancy and alarm.places:
             return f"{place} and the response of {read} are as after neither serial order"
         case Harm.NOT_SERIAL if alarm.discrepancy:
@@ -113,7 +115,8 @@ def _consequence(alarm: Alarm) -> str:
         case Harm.WRONG_ANSWER if alarm.discrepancy:
             return "the tables are right, but no serial order gives both responses"
         case Harm.WRONG_ANSWER:
-            return "both succeed, but only one is stored"
+            tables = first_few(changed_by_one(alarm) or alarm.tables, _SHOWN_TABLES)
+            return "both succeed, but only one is stored" + (tables and f" in {tables}")
         case Harm.SERVER_ERROR:
             return f"{alarm.culprit.call.name} gets a server error or no response, unlike in series"
         case Advisory.TURNED_AWAY:
@@ -174,6 +177,27 @@ def _consequence(alarm: Alarm) -> str:
             return f"{place} does not end as usual, which no read of the block shows"
         case Advisory.REMAINDER:
             return "it leaves a part of its rows, which breaks no read of the block"
+
+
+def _second_in_series(alarm: Alarm) -> str:
+    stops = len(_stops_in_series(alarm))
+    if not stops:
+        return "the second is refused"
+    refusal = "is refused or " if stops < len(alarm.references) else ""
+    return f"the second {refusal}stops before it sends its write"
+
+
+def _stops_in_series(alarm: Alarm) -> list[Reply]:
+    """Return the replies of flows that have sent their write only in the overlap.
+
+    The service has refused nothing then, as when a page no longer has the form.
+    """
+    return [
+        serial
+        for run in alarm.references.values()
+        for now, serial in zip(alarm.run.replies, run.replies, strict=True)
+        if requests_of(now) and not requests_of(serial)
+    ]
 
 
 def _worst_place(alarm: Alarm) -> str:
@@ -238,6 +262,9 @@ def other_evidence(alarm: Alarm) -> Iterator[str]:
     for write, reply in zip(alarm.run.writes, alarm.run.replies, strict=True):
         if (reply.extra or {}).get(STOPPED_AT) == 0:
             yield f"{write.entry.call.name} has stopped at this request, which is its first"
+    if alarm.kind is Harm.BOTH_SUCCEED:
+        for error in dict.fromkeys(e.error for e in _stops_in_series(alarm) if e.error):
+            yield excerpt(f"in series, the second stops with: {error}")
     for reply in list(alarm.broken.values())[:1]:
         exchange = exchange_of(reply)
         yield f"from then on, {exchange.request} gets {shorten(exchange.response, _WIDTH)}"

@@ -109,9 +109,12 @@ def _about_trials(conclusion: Conclusion) -> Iterator[str]:
         yield f"further stacks ran some of the trials; their logs are in {', '.join(folders)}"
     for number in (each.heading.number for each in conclusion.lost):
         yield f"the trials of stack-{number} were repeated, because it ended without a pass"
-    unused = (row_of(each) for each in tally.listed if each.ending is Ending.NOT_NEEDED)
-    if needless := dict.fromkeys(f"{each['calls']} under `{each['schedule']}`" for each in unused):
-        yield f"not needed, because they could show nothing new: {first_few([*needless], 6)}"
+    if unused := [row_of(each) for each in tally.listed if each.ending is Ending.NOT_NEEDED]:
+        needless = dict.fromkeys(f"{each['calls']} under `{each['schedule']}`" for each in unused)
+        yield (
+            f"not needed: {len(unused):,} of {plural(len(tally.listed), 'trial')}, "
+            f"which could show nothing new: {first_few([*needless], 6)}"
+        )
     if conclusion.void:
         yield f"{plural(conclusion.void, 'trial')} tested nothing: no call was held or accepted"
     for reason in dict.fromkeys(omissions.unreached_limits.values()):

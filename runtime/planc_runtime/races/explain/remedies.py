@@ -7,7 +7,7 @@ from planc_runtime.races.record.trials import Method
 from planc_vocabulary.overlaps import Harm
 
 _REMEDIES = {
-    Harm.LOST_UPDATE: "read the row {lock}, or change only its own columns in one UPDATE",
+    Harm.LOST_UPDATE: "read the row {lock}",
     Harm.DUPLICATE: "add a unique index, or lock the row that the check reads {lock}",
     Harm.BROKEN_READ: "add a unique index or a foreign key, or lock the parent {lock}",
     Harm.BROKEN_REMAINDER: "make the whole write one transaction",
@@ -83,6 +83,8 @@ def _remedy(alarm: Alarm, harm: Harm) -> str:
         remedy = "send a request for each call, unless one batch serves them both"
     elif has_lost_job(alarm):
         remedy = "hand the job to its worker only after the commit"
+    elif harm is Harm.LOST_UPDATE and _overwrites_other_columns(alarm):
+        remedy += ", or change only its own columns in one UPDATE"
     elif harm is Harm.DUPLICATE and alarm.places[0].aspect is Aspect.CELL:
         remedy = _REMEDIES[Harm.BOTH_SUCCEED]
     elif harm is Harm.NOT_SERIAL and alarm.counterparts:
@@ -90,6 +92,16 @@ def _remedy(alarm: Alarm, harm: Harm) -> str:
         remedy = "read the rows that the write depends on {lock}"
     is_sqlite = any(each.is_embedded for each in alarm.culprit.statements)
     return remedy.format(lock="after BEGIN IMMEDIATE" if is_sqlite else "with FOR UPDATE")
+
+
+def _overwrites_other_columns(alarm: Alarm) -> bool:
+    """Return whether only one of the calls means to change each damaged column."""
+    meant = [{(e.table, e.column) for e in write.entry.change.facts} for write in alarm.run.writes]
+    return all(
+        place.aspect is Aspect.CELL
+        and {(place.table, place.column) in each for each in meant} == {True, False}
+        for place in alarm.places
+    )
 
 
 def has_lost_job(alarm: Alarm) -> bool:

@@ -22,6 +22,7 @@ from planc_runtime.races.record.calls import StudiedCall
 from planc_runtime.races.record.entries import BlockFacts
 from planc_runtime.races.record.trials import Method
 from planc_runtime.results.findings import id_of
+from planc_runtime.results.times_of_interest import FURTHER_STACK, FurtherStack
 from planc_vocabulary.overlaps import ADVISORY, Harm
 from planc_vocabulary.phrases import plural
 from planc_vocabulary.result_kinds import (
@@ -208,9 +209,10 @@ def _race_data(alarm: Alarm, block: BlockFacts) -> dict[str, Any]:
     if alarm.stack == 1:
         data[VIOLATED_AT] = alarm.run.answered
     else:
+        data[FURTHER_STACK] = FurtherStack(f"stack-{alarm.stack}", alarm.run.answered)
         data["other_evidence"].append(
-            "a further stack ran this trial, so the timeline does not have it: "
-            f"its logs are in stack-{alarm.stack}/ of the scenario's folder"
+            f"a further stack ran this trial: its logs are in stack-{alarm.stack}/ "
+            "of the scenario's folder"
         )
     if alarm.trial.incident is not None:
         data["incident"] = alarm.trial.incident.text

@@ -138,7 +138,9 @@ def _causes(alarm: Alarm) -> dict[int, Role]:
     unseen = [at for at, (_, each) in enumerate(alarm.order) if each.changes and each.is_embedded]
     roles = dict.fromkeys((*writes, *unseen[:_SHOWN_STATEMENTS]), Role.WRITE)
     for read, write, _ in (each for table in tables for each in overtakings(alarm, table)):
-        roles |= {read: Role.READ, write: Role.OVERTAKING_WRITE}
+        # A call that planc has held is the one that is overtaken.
+        is_held = (alarm.order[write][0], alarm.held) in alarm.order
+        roles |= {read: Role.READ, write: Role.WRITE if is_held else Role.OVERTAKING_WRITE}
     return roles | dict.fromkeys(failed, Role.FAILED)
 
 

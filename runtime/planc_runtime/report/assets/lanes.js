@@ -3,6 +3,7 @@
 const AXIS = 24;
 const STEPS = 20;
 const FAULT = 21;
+const MOMENT_LETTER = 7.2;
 const LANE = 26;
 const VERSION = 14;
 const NAME_LETTER = 8;
@@ -46,6 +47,32 @@ function packFaults(faults, length, width) {
   return rows.length;
 }
 
+// Return the pixels that the label of a mark takes. At the right edge, it is before the mark.
+function labelRoom(x, words, right) {
+  const wide = words.length * MOMENT_LETTER + 4;
+  const isBefore = x + wide > right;
+  return { isBefore, from: isBefore ? x - wide : x, to: isBefore ? x : x + wide };
+}
+
+function collide(one, other) {
+  return one.from < other.to + 8 && other.from < one.to + 8;
+}
+
+// Give each finding a row in which its label has room, and return the names of the rows. A further
+// stack has another clock, so it has its own rows.
+function packFindings(moments, length, width) {
+  const rows = [{ name: "plan", rooms: [] }];
+  const findings = moments.filter((each) => each.finding);
+  for (const moment of findings.sort((a, b) => (a.stack ?? "").localeCompare(b.stack ?? ""))) {
+    const room = labelRoom((moment.at / length) * width, moment.finding, width);
+    const own = rows.filter((each) => each.stack === moment.stack);
+    const free = own.find((each) => !each.rooms.some((other) => collide(room, other)));
+    moment.row = free ? rows.indexOf(free) : rows.push({ name: own.length ? "" : moment.stack, stack: moment.stack, rooms: [] }) - 1;
+    rows[moment.row].rooms.push(room);
+  }
+  return rows.map((each) => each.name);
+}
+
 function versionAt(lane, time) {
   return (lane.versions || []).find(([start, end]) => start <= time && time <= end)?.[2];
 }
@@ -54,20 +81,28 @@ class Lanes {
   constructor(data) {
     this.data = data;
     this.rows = packFaults(data.faults, data.length, 900);
-    this.faultTop = AXIS + STEPS;
-    this.laneTop = this.faultTop + this.rows * FAULT + (this.rows ? 8 : 0);
-    // The lane of an upgraded node is taller, because it has a strip of versions below its roles.
-    this.tops = [this.laneTop];
-    for (const lane of data.lanes) this.tops.push(this.tops.at(-1) + LANE + (lane.versions ? VERSION : 0));
     this.versions = [...new Set(data.lanes.flatMap((lane) => (lane.versions || []).map(([, , name]) => name)))];
-    this.height = this.tops.at(-1) + 6;
+    this.arrange(900);
     this.names = data.lanes.map((lane) => lane.node);
     this.gutterWidth = Math.max(0, ...this.names.map((name) => name.length)) * NAME_LETTER + NAME_MARGIN;
     this.name = `h${Math.random().toString(36).slice(2, 8)}`;
     this.element = svg("svg", { class: "lanes", "aria-hidden": "true" });
   }
 
+  // The rows are those of the whole run, so that zooming moves none of them.
+  arrange(width) {
+    const { moments, length, lanes } = this.data;
+    this.stepRows = packFindings(moments, length, width);
+    this.faultTop = AXIS + this.stepRows.length * STEPS;
+    this.laneTop = this.faultTop + this.rows * FAULT + (this.rows ? 8 : 0);
+    // The lane of an upgraded node is taller, because it has a strip of versions below its roles.
+    this.tops = [this.laneTop];
+    for (const lane of lanes) this.tops.push(this.tops.at(-1) + LANE + (lane.versions ? VERSION : 0));
+    this.height = this.tops.at(-1) + 6;
+  }
+
   draw(view, colours, width) {
+    this.arrange(view.width);
     this.element.setAttribute("viewBox", `0 0 ${width} ${this.height}`);
     const clip = svg("clipPath", { id: `${this.name}c` }, svg("rect", {
       x: view.left, y: 0, width: view.width, height: this.height,
@@ -88,7 +123,7 @@ class Lanes {
       svg("text", { x: view.left - 10, y, class: `label ${kind}`, "text-anchor": "end" }, text);
     const room = view.left - NAME_MARGIN;
     const found = [label(AXIS - 8, shorten(this.data.unit, room, 5.6), "small")];
-    found.push(label(AXIS + 13, "plan", "small"));
+    found.push(...this.stepRows.map((name, n) => label(AXIS + n * STEPS + 13, name, "small")));
     if (this.rows) found.push(label(this.faultTop + 14, "faults", "small"));
     this.data.lanes.forEach((lane, n) => {
       found.push(label(this.tops[n] + 17, shortenName(lane.node, this.names, room, NAME_LETTER), "node"));
@@ -119,18 +154,19 @@ class Lanes {
       .filter(({ x, kind }) => kind !== "workload" && x >= view.left - 2 && x <= right + 2)
       .sort((a, b) => gravity(b) - gravity(a));
     const labels = [];
-    for (const { x, kind, text, finding } of shown.filter((moment) => gravity(moment) >= GRAVITY.indexOf("mark"))) {
+    for (const { x, kind, text, finding, row = 0 } of shown.filter((moment) => gravity(moment) >= GRAVITY.indexOf("mark"))) {
       const words = shorten(kind === "mark" ? text : finding ?? kind, 130);
-      const wide = words.length * 7.2;
-      const isBefore = x + 4 + wide > right;
-      const from = isBefore ? x - 4 - wide : x + 4;
-      if (labels.some((other) => from < other.to + 8 && other.from < from + wide + 8)) continue;
-      const attributes = { x: isBefore ? x - 4 : x + 4, y: AXIS + 13, class: `moment ${kind}`, "text-anchor": isBefore ? "end" : "start" };
-      labels.push({ from, to: from + wide, element: svg("text", attributes, words) });
+      const room = labelRoom(x, words, right);
+      if (labels.some((other) => other.row === row && collide(room, other))) continue;
+      const attributes = {
+        x: room.isBefore ? x - 4 : x + 4, y: AXIS + row * STEPS + 13, class: `moment ${kind}`,
+        "text-anchor": room.isBefore ? "end" : "start",
+      };
+      labels.push({ ...room, row, element: svg("text", attributes, words) });
     }
     // A mark at an edge would lose half of its width.
-    const marks = shown.reverse().map(({ x, kind }) => svg("path", {
-      d: `M${clamp(x, view.left + 1.5, right - 1.5)},${AXIS + 2} v14`, class: `moment ${kind}`,
+    const marks = shown.reverse().map(({ x, kind, row = 0 }) => svg("path", {
+      d: `M${clamp(x, view.left + 1.5, right - 1.5)},${AXIS + row * STEPS + 2} v14`, class: `moment ${kind}`,
     }));
     return [...marks, ...labels.map((label) => label.element)];
   }
@@ -226,7 +262,9 @@ class Lanes {
   under(view, x, y) {
     const time = view.time(x);
     if (y < this.faultTop) {
+      const row = Math.max(0, Math.floor((y - AXIS) / STEPS));
       const near = this.data.moments
+        .filter((moment) => (moment.row ?? 0) === row)
         .map((moment) => ({ moment, far: Math.abs(view.x(moment.at) - x) }))
         .filter(({ far }) => far <= 6)
         .sort((a, b) => Math.floor(a.far / 3) - Math.floor(b.far / 3) || gravity(b.moment) - gravity(a.moment));

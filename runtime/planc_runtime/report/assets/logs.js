@@ -3,6 +3,7 @@
 
 const SPARE = 8;
 const CONTEXT = 3;
+const SAMPLE = "0123456789";
 
 class Logs {
   constructor(host, logs, faults, selection, select) {
@@ -22,6 +23,7 @@ class Logs {
     this.find = html("input", { type: "search", placeholder: "find in logs", "aria-label": "find in logs" });
     this.found = html("span", { class: "soft" });
     this.rows = html("div", { class: "rows" });
+    this.rows.style.setProperty("--who", `${Math.max(...this.nodes.map((node) => node.length))}ch`);
     this.box = html("div", {
       class: "lines", tabindex: "0", role: "log", "aria-live": "off",
       "aria-label": "log lines; arrow up and down select one, and move the timeline to it",
@@ -32,16 +34,33 @@ class Logs {
     this.box.addEventListener("scroll", () => this.draw());
     this.box.addEventListener("keydown", (event) => this.key(event));
     // A log that was filled while its scenario was collapsed could not scroll.
-    new ResizeObserver(() => this.showSelection()).observe(this.box);
+    new ResizeObserver(() => { this.arrange(); this.showSelection(); }).observe(this.box);
     this.rows.addEventListener("click", (event) => {
       const row = event.target.closest("[data-line]");
       if (row && !String(getSelection())) this.choose(this.lines[Number(row.dataset.line)]);
     });
   }
 
-  // The style sheet gives a line more room on a narrow screen, where it wraps.
-  lineHeight() {
-    return parseFloat(getComputedStyle(this.rows).getPropertyValue("--line-height"));
+  // Compute the top of each shown line from its length, because a long one wraps.
+  arrange() {
+    const sample = this.row({ time: 0, node: 0, text: SAMPLE }, "");
+    this.rows.replaceChildren(sample);
+    const range = new Range();
+    range.selectNodeContents(sample.lastChild);
+    const letter = range.getBoundingClientRect().width / SAMPLE.length;
+    const { width, height } = sample.lastChild.getBoundingClientRect();
+    const [columns, least] = [Math.floor(width / letter) || 1, sample.offsetHeight];
+    this.tops = [0];
+    for (const { text } of this.shown) {
+      this.tops.push(this.tops.at(-1) + least + Math.max(0, Math.ceil(text.length / columns) - 1) * height);
+    }
+    this.rows.style.height = `${this.tops.at(-1)}px`;
+  }
+
+  // Return the position that shows a line below some context, in the upper half of the box.
+  topFor(place) {
+    const own = this.tops[Math.max(0, place)];
+    return Math.max(this.tops[Math.max(0, place - CONTEXT)], own - this.box.clientHeight / 2);
   }
 
   key(event) {
@@ -82,8 +101,7 @@ class Logs {
   showSelection() {
     const { place, side } = this.current();
     const { scrollTop, clientHeight } = this.box;
-    const height = this.lineHeight();
-    const top = side === "on" ? clamp(scrollTop, (place + 1) * height - clientHeight, place * height) : (place - CONTEXT) * height;
+    const top = side === "on" ? Math.min(Math.max(scrollTop, this.tops[place + 1] - clientHeight), this.tops[place]) : this.topFor(place);
     if (side) this.box.scrollTop = top;
     this.draw();
   }
@@ -95,32 +113,32 @@ class Logs {
       && (!wanted || line.text.toLowerCase().includes(wanted)));
     const logged = this.shown.filter((line) => line.node >= 0).length;
     this.found.textContent = `${count(logged)} line${logged === 1 ? "" : "s"}`;
-    this.rows.style.setProperty("--lines", Math.max(this.shown.length, 1));
-    this.box.scrollTop = (this.current().place - CONTEXT) * this.lineHeight();
+    this.arrange();
+    this.box.scrollTop = this.topFor(this.current().place);
     this.draw();
   }
 
   draw() {
-    const height = this.lineHeight();
-    const first = Math.max(0, Math.floor(this.box.scrollTop / height) - SPARE);
-    const last = Math.min(this.shown.length, Math.ceil((this.box.scrollTop + this.box.clientHeight) / height) + SPARE);
+    const { scrollTop, clientHeight } = this.box;
+    const placeAt = (y) => this.tops.findLastIndex((top) => top <= y);
+    const first = clientHeight ? Math.max(0, placeAt(scrollTop) - SPARE) : 0;
+    const last = Math.min(this.shown.length, (clientHeight ? placeAt(scrollTop + clientHeight) : 0) + SPARE);
+    this.rows.style.paddingTop = `${this.tops[first]}px`;
     const made = [];
     const { place, side } = this.current();
-    for (let n = first; n < last; n++) made.push(this.row(this.shown[n], n, n === place ? side : ""));
+    for (let n = first; n < last; n++) made.push(this.row(this.shown[n], n === place ? side : ""));
     if (!this.shown.length) made.push(html("div", { class: "line soft" }, "no matching line"));
     this.rows.replaceChildren(...made);
   }
 
-  row(line, n, side) {
-    const made = html("div", {
+  row(line, side) {
+    return html("div", {
       class: `line${side ? ` current ${side}` : ""}${line.gap ? " gap" : ""}`,
       "data-line": line.number,
     },
     html("span", { class: "at" }, line.time === null ? "" : line.time.toFixed(3)),
     html("span", { class: "who" }, this.nodes[line.node] ?? ""),
     html("span", { class: "text" }, line.text));
-    made.style.setProperty("--place", n);
-    return made;
   }
 }
 

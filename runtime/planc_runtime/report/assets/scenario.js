@@ -41,6 +41,8 @@ class Scenario {
       logs.classList.add("none");
       logs.replaceChildren(html("p", { class: "soft empty" }, "The nodes wrote nothing to their logs."));
     }
+    this.elsewhere = html("div", { class: "elsewhere" });
+    logs.append(this.elsewhere);
     this.showFlows();
     this.showMessages();
     this.bind();
@@ -94,7 +96,19 @@ class Scenario {
   select(selection) {
     this.selection = selection;
     this.inspector.replaceChildren(...(selection ? this.described(selection) : [this.invitation]));
+    this.elsewhere.replaceChildren(...this.logsOfStack(selection?.moment));
     for (const view of [this.timeline, this.logs, this.messages]) view?.showSelection();
+  }
+
+  // The page has only the first stack's logs, which say nothing about a trial of another.
+  logsOfStack(moment) {
+    if (!moment?.stack) return [];
+    const links = this.element.querySelectorAll(`[data-logs-of="${moment.finding}"] a`);
+    return [
+      html("h4", {}, `Logs of ${moment.stack}`),
+      html("div", { class: "links" }, ...Array.from(links, (each) => each.cloneNode(true))),
+      html("p", { class: "soft" }, "A further stack ran this trial. Click a node's lane for the logs of the first stack."),
+    ];
   }
 
   described(selection) {
@@ -102,7 +116,7 @@ class Scenario {
     return [
       html("h4", {}, `At ${time.toFixed(3)} s${moment?.finding ? `, finding ${moment.finding}` : ""}`),
       ...(line === undefined ? this.timeline.details(selection) : this.logs.details(line)),
-      ...this.meanwhile(time),
+      ...(moment?.stack ? [] : this.meanwhile(time)),
     ];
   }
 

@@ -44,7 +44,9 @@ class Timeline {
     this.hint = html("p", { class: "hint" }, this.hintText());
     host.replaceChildren(
       html("div", { class: "controls" }, this.legend(), this.buttons),
-      this.overview, this.plot, html("div", { class: "below" }, this.hint, this.status));
+      // The overview shows the rate of operations, so without any it would be blank.
+      ...(this.operations.all.total ? [this.overview] : []),
+      this.plot, html("div", { class: "below" }, this.hint, this.status));
   }
 
   hintText() {
@@ -407,6 +409,7 @@ function details({ operation, fault, lane, segment, version, moment }) {
     return [
       html("div", { class: `head ${moment.kind}` }, moment.text),
       row(moment.kind, `${moment.finding ? `${moment.finding}, ` : ""}${moment.line} at ${moment.at.toFixed(3)} s`),
+      ...(moment.stack ? [row("stack", `${moment.stack}, whose time counts from its own start`)] : []),
     ];
   }
   return [];
