@@ -44,7 +44,7 @@ class MissedJobs:
         routes = {*periodic.places, *(each for call in calls for each in call.sent)}
         if not ledger.observer.effects.used_routes <= routes:
             return set()
-        known = ledger.kinds_of(each for call in calls for each in call.statements).keys()
+        known = set(ledger.kinds_of(each for call in calls for each in call.statements))
         known |= periodic.idle | self.job_finder.polls
         on_tables = (each for each in ledger.observer.distinct_statements if mentions(each, tables))
         new = (kind for kind in ledger.kinds_of(on_tables) if not (kind.sql and kind in known))
