@@ -16,7 +16,7 @@ from planc_runtime.races.record.attempts import Attempt, Miss
 from planc_runtime.races.record.calls import Start, StudiedCall, Write, cached_reads, tables_of
 from planc_runtime.races.record.facts import EqualRuns, References, SerialChanges
 from planc_runtime.races.record.needs import Perform
-from planc_runtime.races.record.points import Point, Tier
+from planc_runtime.races.record.points import Tier
 from planc_runtime.races.record.runs import Run
 from planc_runtime.races.record.sql_traces import mentions, queried_in
 from planc_runtime.races.record.trials import Method, Rank, Round, SubjectKind, Trial, as_variation
@@ -169,10 +169,9 @@ class Pair(Series):
                     sender,
                     is_of_worker and bool(queried_in([point.statement], tables_of(other))),
                 )
-                earlier = by_group[group] if tier is Tier.AFTER_READ else turns.total()
-                is_needed = (tier is Tier.AFTER_READ or is_late) and (
-                    earlier < _REQUIRED_HOLDS[self._distance] or self._may_be_best(point)
-                )
+                earlier = by_group[group] if tier is Tier.AFTER_READ else turns[tier]
+                is_promising = tier <= (Tier.AFTER_CONFLICT if is_late else Tier.AFTER_READ)
+                is_needed = is_promising and earlier < _REQUIRED_HOLDS[self._distance]
                 turn = self._distance + turns[tier]
                 rank = Rank(Round.SECOND if is_needed else Round.FURTHER, tier, turn)
                 held = point.of_job(traces[first]) if is_of_worker else point
@@ -198,10 +197,6 @@ class Pair(Series):
             return list(map(as_variation, trials))
         best, *others = trials
         return [best._replace(rank=Rank(Round.FIRST, turn=self._distance)), *others]
-
-    def _may_be_best(self, point: Point) -> bool:
-        """SQLite does not show which transaction changes the rows that both calls change."""
-        return point.statement.is_embedded and self._distance is Distance.SAME_ROWS
 
     def _workers_in(self, trace: Sequence[SqlStatement], write: StudiedCall) -> set[str]:
         """Return the senders of a trace that did not get the request.

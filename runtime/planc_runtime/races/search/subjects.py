@@ -155,7 +155,9 @@ class Subjects:
         if one.has_variant:
             choices.append((variant, b, Start(max(other.works_at, earliest), is_fresh)))
         # A repeated creation usually makes a new record, not the one that the other call uses.
-        yield self._pair(choices, gap if one.works_at >= earliest else Distance.OTHER_RECORD)
+        only_creates = not any(place.row for place in one.places)
+        is_apart = only_creates and other.earliest == one.position + 1 and one.works_at < earliest
+        yield self._pair(choices, max(gap, Distance.OTHER_RECORD) if is_apart else gap)
 
     def _pair(self, choices: Sequence[Choice], gap: Distance) -> Pair:
         rounds = _REPLAY_ROUNDS if self.selection else _ROUNDS
