@@ -145,6 +145,7 @@ class Exploration:
             await serve(
                 self._search,
                 partial(self._account, is_complete=True),
+                suspicion_text,
                 self._pool,
                 self._config.options.stack,
                 may_begin_again=self._session.job_finder.is_brief,

@@ -15,7 +15,6 @@ from typing import NamedTuple
 
 from planc_runtime.engine.stack_pool import StackPool, required_stacks, stacks_to_fill_host
 from planc_runtime.engine.stopwatch import spends
-from planc_runtime.races.explain.finding_text import suspicion_text
 from planc_runtime.races.judge.alarms import Alarm
 from planc_runtime.races.judge.stack_judge import StackJudge
 from planc_runtime.races.record.encoding import Decoder
@@ -255,6 +254,7 @@ class FirstStack:
 async def serve(
     search: Search,
     account: Callable[[], StackEnded],
+    suspicion_text: Callable[[Alarm], str],
     pool: StackPool,
     number: int,
     *,
