@@ -321,11 +321,11 @@ class _Run:
     ) -> int:
         """Evaluate the gates of an analyzed run, report it and return its exit status."""
         options = self.options
-        gates, inputs = self._check_gates_and_render(result, config, catalogue)
         if result.started and not result.completed:
-            # `--lf` can then keep the results that there are.
+            # The index then says so, and `--lf` can keep the results that there are.
             with record_errors(result):
                 self._record_job(result, is_finished=False)
+        gates, inputs = self._check_gates_and_render(result, config, catalogue)
         status = self.show(result)
         self._record_job(result)
         cores = os.cpu_count() or 1
