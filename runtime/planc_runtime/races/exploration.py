@@ -55,7 +55,7 @@ class Exploration:
         self._search = search = Search(context, self._gatherer, facts)
         self._gatherer.on_report = lambda: self._results.announce_findings(search.alarms)
         announce = self._results.announce_suspicion
-        self._gatherer.on_suspicion = lambda alarm: announce(suspicion_text(alarm))
+        self._gatherer.on_suspicion = lambda *suspicion: announce(suspicion_text(*suspicion))
         # A check that is marked as a known bug may fail without failing the scenario.
         is_failure_final = recorder.counts_failures and not config.declaration.known_bugs
         search.stops_at_failure = config.options.stops_at_first_failure and is_failure_final

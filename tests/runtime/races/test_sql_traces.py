@@ -6,7 +6,7 @@ from planc_runtime.backend_support.io_steps.sql_labels import labels
 from planc_runtime.clients.sql.rollback_analysis import analyze_query
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.interfaces.sql_tokens import tokens
-from planc_runtime.races.record.sql_traces import mentions, without_literals
+from planc_runtime.races.record.sql_traces import mentions, nests_connections, without_literals
 from planc_vocabulary.sql_errors import Dialect
 
 NO_CODE = {
@@ -55,3 +55,20 @@ def test_the_body_of_do_is_code():
     block = statement("do $b$ begin update orders set t = 'notes'; end $b$", Dialect.POSTGRES)
 
     assert (mentions(block, ["orders"]), mentions(block, ["notes"])) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("texts", "nests"),
+    [
+        (["web 1 BEGIN", "web 2 SELECT", "web 1 COMMIT"], True),
+        (["web 1 BEGIN", "web 1 SELECT", "web 1 COMMIT", "web 2 SELECT"], False),
+        (["web 1 SELECT", "web 2 SELECT"], False),
+        (["web 1 BEGIN", "api 2 SELECT", "web 1 COMMIT"], False),
+        (["worker 1 BEGIN", "worker 2 SELECT"], False),
+    ],
+)
+def test_a_second_connection_is_nested_only_in_a_transaction_of_its_node(texts, nests):
+    words = map(str.split, texts)
+    statements = [SqlStatement(node, connection, sql, sql, 0.0) for node, connection, sql in words]
+
+    assert nests_connections(statements, ["worker"]) is nests

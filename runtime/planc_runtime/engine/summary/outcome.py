@@ -49,6 +49,7 @@ from planc_runtime.results.summary import (
     NodeSummary,
     OmissionSummary,
     Reason,
+    ScenarioSummary,
     ScenarioVerdict,
     StatementSummary,
     WorkloadSummary,
@@ -348,7 +349,7 @@ class ScenarioOutcome:
             self.topology.world,
             self.recorder.summary.verdict is ScenarioVerdict.PASSED,
         )
-        if not has_passed and isinstance(world, InterceptsFileCalls):
+        if isinstance(world, InterceptsFileCalls) and _may_fail_by_chance(self.recorder.summary):
             self.recorder.notes.interruption = world.interruption
         if not has_passed and isinstance(world, HasWeakerModes) and (weakness := world.weakness()):
             run_results.remark(weakness, leads=True)
@@ -390,3 +391,10 @@ def _workload(load: LoadStats) -> WorkloadSummary:
         unsent=load.given_up,
         send_lag_p99=lag_p99(load),
     )
+
+
+def _may_fail_by_chance(summary: ScenarioSummary) -> bool:
+    """A race has recurred at the same statement, which no stray signal explains."""
+    results = (Result.FAILED, Result.XFAILED)
+    kinds = {each.kind for each in summary.expectations if each.result in results}
+    return summary.verdict is not ScenarioVerdict.PASSED and kinds != {ResultKind.RACE}

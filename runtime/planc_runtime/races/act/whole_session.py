@@ -27,8 +27,13 @@ _LANES, _SECONDS = 8, 3.0
 
 @dataclass(frozen=True, slots=True)
 class SessionUnderIncident(UnderIncident):
+    is_crowded: bool
+    """Whether only the write is sent, on as many connections as there are rounds."""
+
     async def apply(self, calls: Calls) -> None:
-        queue, sender = _rounds_of(calls.runner.session), calls.runner.sender
+        queue, sender, count = _rounds_of(calls.runner.session), calls.runner.sender, _LANES
+        if self.is_crowded:
+            queue, count = (self.entry for _ in range(_ROUNDS)), _ROUNDS
 
         async def send(lane: int) -> None:
             for entry in queue:
@@ -38,7 +43,7 @@ class SessionUnderIncident(UnderIncident):
         calls.note(meets_fault=True)
         async with self.incidents.away(self.incident):
             calls.send(0)
-            lanes = [asyncio.create_task(send(1 + each)) for each in range(_LANES)]
+            lanes = [asyncio.create_task(send(1 + each)) for each in range(count)]
             for each in lanes:
                 calls.obstacles.callback(each.cancel)
             await asyncio.wait(lanes, timeout=_SECONDS)

@@ -90,7 +90,8 @@ class Gatherer:
         self._observer, self._journal = runner.observer, runner.observer.journal
         self.on_report: Callable[[], None] = lambda: None
         """It is called as soon as the results have a new alarm."""
-        self.on_suspicion: Callable[[Alarm], None] = lambda _: None
+        self.on_suspicion: Callable[[Alarm, bool], None] = lambda *_: None
+        """It gets each suspicion, and gets it again with True if its trial withdraws it."""
         self._pauses: AsyncIterator[None] | None = None
         self._serial_run: StagedRun | None = None
 
@@ -100,14 +101,14 @@ class Gatherer:
         self.note_session()
         self._logs.mark()
         journal.add(TrialBegun(performer.subject, trial, now()))
-        unconfirmed = len(judge.results.tally.unconfirmed)
+        unconfirmed, earlier = len(judge.results.tally.unconfirmed), len(judge.results.suspicions)
         try:
             while isinstance(need := judge.step, Need):
                 reported, suspected = len(judge.results.reported), len(judge.results.suspicions)
                 journal.add(await self._answered(need, performer))
                 self._take_up([alarm for _, alarm in judge.results.reported[reported:]])
                 for alarm in judge.results.suspicions[suspected:]:
-                    self.on_suspicion(alarm)
+                    self.on_suspicion(alarm, False)
         except BaseException:
             journal.add(Abandoned())
             raise
@@ -115,6 +116,9 @@ class Gatherer:
             self._runner.is_patient = False
         self._quote(judge.results.tally.unconfirmed[unconfirmed:])
         assert isinstance(judge.step, Ruling)
+        if not any(each.fails for each in judge.step.alarms):
+            for alarm in judge.results.suspicions[earlier:]:
+                self.on_suspicion(alarm, True)
         return judge.step
 
     def note_session(self) -> None:

@@ -30,8 +30,13 @@ def headline(alarm: Alarm) -> str:
     return f"{_occasion(alarm)}, {_consequence(alarm)}"
 
 
-def suspicion_text(alarm: Alarm) -> str:
-    return f"suspected: {headline(alarm)}; planc now checks whether that lasts and recurs"
+def suspicion_text(alarm: Alarm, is_withdrawn: bool) -> str:
+    if is_withdrawn:
+        return f"not confirmed: what was suspected {_occasion(alarm)}"
+    seen = headline(alarm)
+    if alarm.kind is Harm.STALE_READ and alarm.discrepancy:
+        seen = f"{_occasion(alarm)}, {alarm.discrepancy.read.call.name} returns the old data"
+    return f"suspected: {seen}; planc now checks whether that lasts and recurs"
 
 
 def question(alarm: Alarm, undecided: Sequence[Alarm]) -> str:
@@ -59,6 +64,8 @@ def _occasion(alarm: Alarm) -> str:
     if alarm.is_undisturbed:
         return f"when {name} is at most delayed"
     if (fault := alarm.trial.incident) is not None:
+        if alarm.trial.is_crowded:
+            return f"when many calls of {alarm.calls[0]} wait together during `{fault.text}`"
         if alarm.trial.has_whole_session:
             return f"when the calls of the block are sent many times during `{fault.text}`"
         if alarm.kind is Harm.NO_RECOVERY and not alarm.broken:

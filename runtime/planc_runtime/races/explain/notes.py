@@ -57,7 +57,7 @@ def _left_to_hunt(conclusion: Conclusion) -> Iterator[str]:
     if omissions.untried_limits:
         parts.append(f"the limits of {plural(omissions.untried_limits, 'write')}")
     if omissions.higher_limits:
-        parts.append(f"limits above 10 for {plural(omissions.higher_limits, 'write')}")
+        parts.append(f"quotas of more than 10 calls for {plural(omissions.higher_limits, 'write')}")
     if conclusion.block.is_hunt or not parts:
         return
     text = f"only `planc hunt` tries {', and '.join(parts)}"
@@ -67,8 +67,6 @@ def _left_to_hunt(conclusion: Conclusion) -> Iterator[str]:
 
 def _kind_of_variation(listed: ListedTrial, is_tried: bool) -> str:
     trial = listed.trial
-    if trial.incident is not None:
-        return f"under `{trial.incident.text}`"
     if not trial.method.is_overlap:
         return trial.method.value
     return "with other holds" if is_tried else "of other pairs of writes"

@@ -44,6 +44,10 @@ def remedy_for(alarm: Alarm) -> str | None:
             return "derive the idempotency key from the record, so that each attempt has the same"
         case Harm.DOUBLE_WRITE if alarm.has_one_key:
             return "store the key under a unique index, in the transaction of the write"
+        case Harm.NO_RECOVERY if alarm.trial.is_crowded:
+            return "send all statements of a transaction on its own connection, and take no second"
+        case Harm.NO_RECOVERY if alarm.trial.has_whole_session:
+            return "release each connection after an error too, and connect again when it is needed"
         case Harm() as harm:
             return _remedy(alarm, harm)
         case _:

@@ -18,6 +18,8 @@ def row_of(listed: ListedTrial) -> dict[str, str]:
 
 def _schedule(trial: Trial, names: Sequence[str]) -> str:
     if trial.incident is not None:
+        if trial.is_crowded:
+            return f"{trial.incident.text}, with many calls at once"
         if trial.has_whole_session:
             return f"{trial.incident.text}, with all calls of the block"
         if trial.is_between_statements:

@@ -75,6 +75,19 @@ def queried_in(statements: Iterable[SqlStatement], tables: Iterable[str]) -> set
     return named_in((each for each in statements if not each.changes), tables)
 
 
+def nests_connections(statements: Iterable[SqlStatement], workers: Collection[str]) -> bool:
+    """Return whether a node uses a second connection while a transaction has its first."""
+    in_transaction: dict[str, str] = {}
+    for each in (e for e in statements if e.sql and e.sender not in workers):
+        if in_transaction.get(each.sender, each.connection) != each.connection:
+            return True
+        if each.commits or each.label in ("COMMIT", "END", "ROLLBACK"):
+            in_transaction.pop(each.sender, None)
+        elif each.changes or each.label in ("BEGIN", "START"):
+            in_transaction[each.sender] = each.connection
+    return False
+
+
 def interpreted(
     statements: Sequence[SqlStatement], tables: Collection[str], changed: Collection[str]
 ) -> list[SqlStatement]:

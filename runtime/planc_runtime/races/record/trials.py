@@ -99,6 +99,8 @@ class Trial(NamedTuple):
     """The route of a mock at whose first request the service crashes."""
     has_whole_session: bool = False
     """Whether all calls of the block are sent during the incident, so that only recovery counts."""
+    is_crowded: bool = False
+    """Whether many copies of the write take the place of those calls, all at once."""
 
 
 def as_variation(trial: Trial) -> Trial:

@@ -254,7 +254,7 @@ class FirstStack:
 async def serve(
     search: Search,
     account: Callable[[], StackEnded],
-    suspicion_text: Callable[[Alarm], str],
+    suspicion_text: Callable[[Alarm, bool], str],
     pool: StackPool,
     number: int,
     *,
@@ -270,7 +270,7 @@ async def serve(
     try:
         await search.prepare()
         link = await _connect(pool)
-        search.gatherer.on_suspicion = lambda alarm: link.post(_Suspicion(suspicion_text(alarm)))
+        search.gatherer.on_suspicion = lambda *each: link.post(_Suspicion(suspicion_text(*each)))
         with closing(link.writer):
             order = await link.ask(_Greeting(number, _StackFacts.of(own)))
             while not isinstance(order, _Finish):

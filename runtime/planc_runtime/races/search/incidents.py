@@ -23,6 +23,7 @@ from planc_runtime.races.act.whole_session import WITH_WHOLE_SESSION, SessionUnd
 from planc_runtime.races.evidence.scenes import Scenes
 from planc_runtime.races.record.attempts import Attempt, Miss, Scene
 from planc_runtime.races.record.needs import Perform
+from planc_runtime.races.record.sql_traces import nests_connections
 from planc_runtime.races.record.trials import (
     BlockIncident,
     Method,
@@ -54,6 +55,8 @@ class IncidentTrials(SingleWrite):
         ]
         if is_witness:
             self.pending += self._trials_of_session()
+        if nests_connections(whole.statements, self._services.workers):
+            self.pending += self._trial_of_crowd()
 
     def _trials(self, fault: BlockIncident, *, is_witness: bool) -> Iterator[Trial]:
         """Those that restart the service come last, because they may end its sessions."""
@@ -103,6 +106,17 @@ class IncidentTrials(SingleWrite):
                 yield Trial(Method.INCIDENT, rank, incident=fault, has_whole_session=True)
                 met.add(fault.machines)
 
+    def _trial_of_crowd(self) -> list[Trial]:
+        """A stall lets each copy take a connection from the pool, and none can get its second."""
+        faults, servers = self._incidents.all, set(self._services.sql_servers)
+        stalls = (e for e in faults if e.kind is Incident.PAUSE and servers.issuperset(e.machines))
+        if (stall := next(stalls, None)) is None or not self._runner.session.may_restore:
+            return []
+        rank = Rank(Round.RESTARTS, turn=2 * len(faults) + stall.number)
+        return [
+            Trial(Method.INCIDENT, rank, incident=stall, has_whole_session=True, is_crowded=True)
+        ]
+
     async def perform(self, need: Perform) -> Attempt:
         trial, fault, runner, entry = need.trial, need.trial.incident, self._runner, self._entry
         assert fault is not None
@@ -114,7 +128,7 @@ class IncidentTrials(SingleWrite):
         needs_reads = trial.is_thorough or trial.has_whole_session
         reads = await self._scenes.sound_reads(entry) if needs_reads else ()
         others = await self._scenes.other_writes(entry) if need.with_other_writes else ()
-        if trial.has_whole_session:
+        if trial.has_whole_session and not trial.is_crowded:
             # The reads of its record need the write, or they would end early with 404.
             after = entry.start._replace(position=runner.session.after(entry))
             stage, cache = await runner.session.stage(after), None
@@ -135,7 +149,7 @@ class IncidentTrials(SingleWrite):
         assert fault is not None
         common = self._incidents, fault, self._whole, stage, self._services.starts
         if trial.has_whole_session:
-            return SessionUnderIncident(*common)
+            return SessionUnderIncident(*common, trial.is_crowded)
         if moment:
             return StopOfBusyWorker(*common, moment)
         if trial.is_of_worker:
