@@ -9,8 +9,9 @@ import pytest
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.races.record.attempts import Attempt, Miss
 from planc_runtime.races.record.changes import Aspect, Place
+from planc_runtime.races.record.points import Tier
 from planc_runtime.races.record.trials import Ending, Method
-from planc_runtime.races.search.holds import Distance, distance
+from planc_runtime.races.search.holds import Distance, distance, holds
 from planc_runtime.races.search.interruptions import Interruptions
 from planc_runtime.races.search.series import SearchContext
 from planc_runtime.races.stack.journal import Journal
@@ -42,6 +43,19 @@ def test_a_run_tries_each_pair_whose_conflicts_can_form_a_cycle():
 
         is_tried = gap is not None and gap <= Distance.READS_TABLE
         assert is_tried == (has_cycle or a[1] == b[1]), (a, b)
+
+
+@pytest.mark.parametrize("earlier_changes", range(5))
+def test_a_row_that_is_saved_unchanged_gets_the_first_hold(earlier_changes):
+    own_work = ["SELECT labels", "UPDATE labels"] * earlier_changes
+    trace = statements("SELECT jars", *own_work, "UPDATE jars", "UPDATE labels")
+    saver = studied("shop.label", places=[Place(Aspect.ADDED, "labels")], trace=trace)
+    other = write("shelves", "jars")
+
+    (tier, point), *_ = holds(trace, saver, other)
+
+    assert distance(saver, other) is Distance.SAME_TABLE
+    assert (tier, point.statement) == (Tier.BEFORE_REWRITE, trace[-3])
 
 
 def test_a_deletion_meets_each_write_that_reads_its_table():

@@ -1,7 +1,7 @@
 """The statements at which a call is held or stopped."""
 
 from collections.abc import Callable, Iterator, Sequence
-from enum import IntEnum
+from enum import IntEnum, auto
 from typing import NamedTuple
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
@@ -93,9 +93,11 @@ def _is_in_scope(earlier: SqlStatement, statement: SqlStatement) -> bool:
 class Tier(IntEnum):
     """How likely a hold shows a race. Nearly all show between a read and a change."""
 
-    AFTER_READ = 0
-    AFTER_CONFLICT = 1
-    OTHER = 2
+    BEFORE_REWRITE = auto()
+    """The call is about to store a row again as it has read it, which reverts any other change."""
+    AFTER_READ = auto()
+    AFTER_CONFLICT = auto()
+    OTHER = auto()
 
 
 def commits_of_records(points: Sequence[Point], entry: StudiedCall) -> Iterator[Point]:

@@ -32,7 +32,7 @@ def reads_before_change(
     needs in one run and not in the next.
     """
     known = [each for each in statements if each.sql or each.changes or each.is_embedded]
-    return any(tier is Tier.AFTER_READ for tier, _ in holds(known, own, other))
+    return any(tier <= Tier.AFTER_READ for tier, _ in holds(known, own, other))
 
 
 def _distinct_holds(
@@ -42,6 +42,7 @@ def _distinct_holds(
     changed, seen = tables_of(other), tables_seen(other, tables_of(own))
     # A table that looks like a log may be a lock, if one call queries the rows of the other.
     contested = changed | queried_in((each.statement for each in points), other.change.added)
+    rewritten = _rewritten_tables([each.statement for each in points], own, other)
     last_change = max((e.statement.time for e in points if _stores(e.statement)), default=0.0)
     best: dict[int, tuple[Tier, Point]] = {}
     conflicts, committed, has_read = 0, 0, False
@@ -56,6 +57,8 @@ def _distinct_holds(
         reads_again = conflicts and mentions(coming, changed) and coming.time < last_change
         if coming.changes and has_read and mentions(coming, tables_of(own) | (contested - changed)):
             tier = Tier.AFTER_READ
+        elif coming.changes and has_read and named_in([coming], rewritten):
+            tier = Tier.BEFORE_REWRITE
         elif conflicts and _stores(coming):
             tier = Tier.AFTER_CONFLICT
         elif reads_again or (coming.changes and mentions(coming, changed | seen)):
@@ -65,6 +68,17 @@ def _distinct_holds(
         if conflicts not in best or tier <= best[conflicts][0]:
             best[conflicts] = tier, point
     return list(best.values())
+
+
+def _rewritten_tables(
+    statements: Sequence[SqlStatement], own: StudiedCall, other: StudiedCall
+) -> set[str]:
+    """Return the tables of another call that a call reads and writes without changing them.
+
+    An ORM saves a whole row even if no column differs. In series that leaves no trace.
+    """
+    written = named_in((e for e in statements if e.changes), tables_of(other) - tables_of(own))
+    return queried_in(statements, written)
 
 
 class Distance(IntEnum):
@@ -81,9 +95,10 @@ def distance(one: StudiedCall, other: StudiedCall) -> Distance | None:
     """Return how closely two writes are tied, or None if they do not conflict."""
     if one is other or _rows_of(one) & _rows_of(other):
         return Distance.SAME_ROWS
-    if tables_of(one) & tables_of(other):
-        return Distance.SAME_TABLE
     directions = (one, other), (other, one)
+    is_rewritten = any(_rewritten_tables(a.trace, a, b) for a, b in directions)
+    if is_rewritten or tables_of(one) & tables_of(other):
+        return Distance.SAME_TABLE
     is_mutual = all(named_in(a.trace, tables_of(b)) for a, b in directions)
     if is_mutual or any(tables_seen(a, _tables_losing_rows(b)) for a, b in directions):
         return Distance.READS_TABLE

@@ -178,7 +178,7 @@ class Pair(Series):
                 trial = Trial(Method.HOLD, rank, held, first)
                 trials.append(trial._replace(is_late=is_late, is_of_worker=is_of_worker))
                 turns[tier] += 1
-                by_group[group] += 1
+                by_group[group] += tier is Tier.AFTER_READ
             if cached_reads(self._runner.session.reads, own):
                 # Two calls may store in a cache in another order than they have committed.
                 rank = Rank(Round.SECOND, Tier.OTHER, self._distance)
@@ -187,7 +187,7 @@ class Pair(Series):
         trials += with_locks
         if self._distance is not Distance.SAME_ROWS:
             # A doubtful read is enough here, or chance would take the place of further holds.
-            is_aimed = any(each.rank.tier is Tier.AFTER_READ for each in trials)
+            is_aimed = any(each.rank.tier <= Tier.AFTER_READ for each in trials)
         if not all(traces):
             trials += self._without_hold(self._rounds, needed=self._rounds)
         elif not is_aimed:
