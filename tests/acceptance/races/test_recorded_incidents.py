@@ -67,9 +67,7 @@ def test_a_healthy_service_passes_although_a_crash_ends_its_sessions(on_postgres
 
     assert summary.verdict == "passed"
     assert set(summary.expectations[-1].data["writes"].values()) == {"tested"}
-    assert any(
-        re.match("only `planc hunt` .* under an incident", each) for each in summary.remarks
-    )
+    assert any(re.match("only `planc hunt` .* under an incident", each) for each in summary.remarks)
     assert "7 under an incident" in summary.expectations[-1].measured
 
 
