@@ -349,7 +349,7 @@ class ScenarioOutcome:
             self.topology.world,
             self.recorder.summary.verdict is ScenarioVerdict.PASSED,
         )
-        if isinstance(world, InterceptsFileCalls) and _may_fail_by_chance(self.recorder.summary):
+        if isinstance(world, InterceptsFileCalls) and _signal_may_explain(self.recorder.summary):
             self.recorder.notes.interruption = world.interruption
         if not has_passed and isinstance(world, HasWeakerModes) and (weakness := world.weakness()):
             run_results.remark(weakness, leads=True)
@@ -393,7 +393,7 @@ def _workload(load: LoadStats) -> WorkloadSummary:
     )
 
 
-def _may_fail_by_chance(summary: ScenarioSummary) -> bool:
+def _signal_may_explain(summary: ScenarioSummary) -> bool:
     """A race has recurred at the same statement, which no stray signal explains."""
     results = (Result.FAILED, Result.XFAILED)
     kinds = {each.kind for each in summary.expectations if each.result in results}

@@ -5,12 +5,13 @@ after it has failed as often as the pool has connections.
 """
 
 import asyncio
-from collections.abc import Generator
+from collections.abc import Collection, Generator
 from dataclasses import dataclass
 
+from planc_runtime.interfaces.client import Reply
 from planc_runtime.races.act.incidents import UnderIncident
 from planc_runtime.races.act.routine import Calls
-from planc_runtime.races.record.answers import is_throttled
+from planc_runtime.races.record.answers import is_broken, is_throttled
 from planc_runtime.races.record.calls import StudiedCall, distinct
 from planc_runtime.races.stack.stages import StagedRun
 from planc_runtime.races.study.session import RaceSession
@@ -23,17 +24,14 @@ _ROUNDS = 24
 _ROUNDS_WITH_JOBS = 3
 """A backlog of jobs would delay the recovery."""
 _LANES, _SECONDS = 8, 3.0
+_STALL = 1.0
+"""Seconds in which a crowd arrives. A longer stall would set off the service's own time limits."""
 
 
 @dataclass(frozen=True, slots=True)
 class SessionUnderIncident(UnderIncident):
-    is_crowded: bool
-    """Whether only the write is sent, on as many connections as there are rounds."""
-
     async def apply(self, calls: Calls) -> None:
-        queue, sender, count = _rounds_of(calls.runner.session), calls.runner.sender, _LANES
-        if self.is_crowded:
-            queue, count = (self.entry for _ in range(_ROUNDS)), _ROUNDS
+        queue, sender = _rounds_of(calls.runner.session), calls.runner.sender
 
         async def send(lane: int) -> None:
             for entry in queue:
@@ -43,7 +41,7 @@ class SessionUnderIncident(UnderIncident):
         calls.note(meets_fault=True)
         async with self.incidents.away(self.incident):
             calls.send(0)
-            lanes = [asyncio.create_task(send(1 + each)) for each in range(count)]
+            lanes = [asyncio.create_task(send(1 + each)) for each in range(_LANES)]
             for each in lanes:
                 calls.obstacles.callback(each.cancel)
             await asyncio.wait(lanes, timeout=_SECONDS)
@@ -56,6 +54,38 @@ class SessionUnderIncident(UnderIncident):
         run = await UnderIncident.finish(self, calls)
         await calls.observer.drain(max(each.late.seconds for each in calls.runner.session.writes))
         return run
+
+
+@dataclass(frozen=True, slots=True)
+class CrowdUnderIncident(SessionUnderIncident):
+    """Many copies of the write wait together for a database, each with a connection of the pool."""
+
+    async def apply(self, calls: Calls) -> None:
+        calls.note(meets_fault=True)
+        async with self.incidents.away(self.incident):
+            crowd = [calls.send(0, lane=each) for each in range(_ROUNDS)]
+            for each in crowd:
+                calls.obstacles.callback(each.cancel)
+            await asyncio.wait(crowd, timeout=_STALL)
+        in_series = _ROUNDS * (self.whole.answered - self.whole.began)
+        if starved := await first_starved(crowd, patience=max(_STALL, in_series)):
+            calls.sent[0] = starved
+            calls.note(has_starved=True)
+        await asyncio.gather(*crowd)
+
+
+async def first_starved(
+    crowd: Collection[asyncio.Task[Reply]], patience: float
+) -> asyncio.Task[Reply] | None:
+    """Return the call that ends a long silence with an error, if no call has been served before.
+
+    A service that sheds load answers at once, and a slow one serves some calls first.
+    """
+    answered, waiting = await asyncio.wait(crowd, timeout=patience)
+    if not waiting:
+        return None
+    late, _ = await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
+    return late.pop() if all(is_broken(each.result()) for each in answered | late) else None
 
 
 def _rounds_of(session: RaceSession) -> Generator[StudiedCall]:

@@ -36,6 +36,8 @@ _INCIDENT_REMEDIES = {
 
 def remedy_for(alarm: Alarm) -> str | None:
     match alarm.kind:
+        case Harm.NO_RECOVERY | Harm.SERVER_ERROR if alarm.trial.is_crowded:
+            return "send all statements of a transaction on its own connection, and take no second"
         case Harm.STALE_READ if not _has_cache(alarm):
             return None
         case Harm.SERVER_ERROR if not _may_have_conflict(alarm):
@@ -44,8 +46,6 @@ def remedy_for(alarm: Alarm) -> str | None:
             return "derive the idempotency key from the record, so that each attempt has the same"
         case Harm.DOUBLE_WRITE if alarm.has_one_key:
             return "store the key under a unique index, in the transaction of the write"
-        case Harm.NO_RECOVERY if alarm.trial.is_crowded:
-            return "send all statements of a transaction on its own connection, and take no second"
         case Harm.NO_RECOVERY if alarm.trial.has_whole_session:
             return "release each connection after an error too, and connect again when it is needed"
         case Harm() as harm:

@@ -130,7 +130,10 @@ class WriteUnderIncident(DisturbedWrite):
         """No serial run is like the many calls of a whole session, so its tables say nothing."""
         yield from self._spare_known_failure(alarm.trial)
         failure = yield from self._await_recovery(alarm)
-        return (yield from self._after(failure or (yield from self._await_other_writes(alarm))))
+        alarms = yield from self._after(failure or (yield from self._await_other_writes(alarm)))
+        if self._attempt.has_starved and not alarms:
+            return [replace(alarm, kind=Harm.SERVER_ERROR)]
+        return alarms
 
     def _spare_known_failure(self, trial: Trial) -> Judging[None]:
         """Waiting again for a recovery that is reported already would cost a minute per write."""

@@ -89,6 +89,8 @@ class Attempt:
     failed_after: float | None = None
     """The seconds after which the write has failed, if a stall still lasted."""
     scene: Scene = Scene()
+    has_starved: bool = False
+    """Whether no call of a crowd was served after a stall. The run has the first late error."""
 
     @property
     def order(self) -> list[tuple[int, SqlStatement]]:

@@ -19,7 +19,11 @@ from planc_runtime.races.act.incidents import (
 )
 from planc_runtime.races.act.job_claims import BusyMoment, busy_moment
 from planc_runtime.races.act.routine import perform
-from planc_runtime.races.act.whole_session import WITH_WHOLE_SESSION, SessionUnderIncident
+from planc_runtime.races.act.whole_session import (
+    WITH_WHOLE_SESSION,
+    CrowdUnderIncident,
+    SessionUnderIncident,
+)
 from planc_runtime.races.evidence.scenes import Scenes
 from planc_runtime.races.record.attempts import Attempt, Miss, Scene
 from planc_runtime.races.record.needs import Perform
@@ -149,7 +153,7 @@ class IncidentTrials(SingleWrite):
         assert fault is not None
         common = self._incidents, fault, self._whole, stage, self._services.starts
         if trial.has_whole_session:
-            return SessionUnderIncident(*common, trial.is_crowded)
+            return (CrowdUnderIncident if trial.is_crowded else SessionUnderIncident)(*common)
         if moment:
             return StopOfBusyWorker(*common, moment)
         if trial.is_of_worker:
