@@ -240,7 +240,8 @@ scenario "it runs" {
 """.replace("PYTHON", sys.executable)
 PROBE = """
 import json, os, sys
-print(sys.argv[1], os.readlink("/proc/self/ns/net"), file=sys.stderr)
+# Several processes share the log, so the line must be one write.
+sys.stderr.write(f"{sys.argv[1]} {os.readlink('/proc/self/ns/net')}\\n")
 print('{"ready": true}', flush=True)
 for line in sys.stdin:
     print(json.dumps({"id": json.loads(line)["id"], "outcome": "ok"}), flush=True)
